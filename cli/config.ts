@@ -262,14 +262,18 @@ const store = z.strictObject({
   shortcuts: key(
     z.enum(['on', 'off']).default('on'),
     STORAGE,
-    'Caches and shortcuts of the storage layer: on or off. They include the range cache, direct SSTable scans, stored row counts and the bulk ingestion of a single server. Turning them off makes the store slower and shows whether one of them causes a wrong result.',
+    'Caches and shortcuts of the storage layer: on or off. They include the range cache, stored row counts and the bulk ingestion of a single server. Turning them off makes the store slower and shows whether one of them causes a wrong result.',
   ),
   'tikv-only': key(
     z.enum(['on', 'off']).default('off'),
     ['store'],
     "For tests: identify as TiKV, serve only TiKV's methods and fields, and send the change feed as TiKV does. It must be the same on all stores from the start of the cluster.",
   ),
-  'block-cache-mb': key(megabytes.default(128), STORAGE, "The size of LevelDB's block cache."),
+  'block-cache-mb': key(
+    megabytes.default(128),
+    STORAGE,
+    'The memory for blocks, indexes and Bloom filters of the data files.',
+  ),
   'region-split-mb': key(
     megabytes.default(256),
     STORAGE,

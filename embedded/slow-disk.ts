@@ -15,7 +15,7 @@ export function slowed(disk: Disk, faults: Faults): Disk {
     path: file.path,
     size: () => file.size(),
     read: (offset, length, into) => file.read(offset, length, into),
-    readNow: (offset, length) => file.readNow(offset, length),
+    readNow: (offset, length, into) => file.readNow(offset, length, into),
     write: (offset, buffers) => file.write(offset, buffers),
     writeDurably: later((offset: number, buffers: readonly Uint8Array[]) => file.writeDurably(offset, buffers)),
     sync: later(() => file.sync()),

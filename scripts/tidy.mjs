@@ -35,7 +35,7 @@ const IO_ADAPTERS = [
   'embedded/watched-files.ts',
   'sql/server/mysql-server.ts',
   'sql/server/transport.ts',
-  'tikv-lite/leveldb/level-engine.ts',
+  'tikv-lite/leveldb/database.ts',
 ];
 const impure = [
   [/(?<![\w.#])fetch\((?![^\n]*\): )/, 'fetch'],

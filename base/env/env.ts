@@ -91,12 +91,12 @@ export interface DiskFile {
   readonly path: string;
   size(): Promise<number>;
   /**
-   * Reads `length` bytes at `offset`, or fewer at the end of the file. If `into` is given, the bytes are read into that
-   * buffer and the result is a view of it.
+   * Reads `length` bytes at `offset`, or fewer at the end of the file. If `into` is given, the result may be a view of
+   * that buffer.
    */
   read(offset: number, length: number, into?: Buffer): Promise<Uint8Array>;
   /** Like `read`, but synchronous. For data that is usually in the page cache. */
-  readNow(offset: number, length: number): Uint8Array;
+  readNow(offset: number, length: number, into?: Buffer): Uint8Array;
   /**
    * Writes the buffers consecutively from `offset` on. On failure it rejects with DiskError and writes nothing further.
    */

@@ -10,7 +10,7 @@
 
 import { type KeyRange, MAX_TS, NO_TS, type RegionId, type Ts } from '../../base/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
-import { lastKeyOf } from '../leveldb/ascending-writes.ts';
+import { lastKeyOf } from '../kv/sorted-batch.ts';
 import { tsFromHalves, tsHigh, tsLow } from '../mvcc/timestamp.ts';
 import { commitHighOf, commitLowOf, isCommittedAfter } from '../mvcc/version.ts';
 import { decodeCommand } from '../raftstore/command-codec.ts';

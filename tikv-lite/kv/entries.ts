@@ -1,6 +1,5 @@
 /**
- * Sorted key-value entries stored as offsets into one immutable buffer, as read from SSTables and the WAL, with
- * comparison and search.
+ * Key-value entries stored as offsets into a buffer, as in memtables and cached blocks, with comparison and search.
  */
 
 /**
@@ -10,17 +9,21 @@ export const PLACES = 4;
 
 export const NO_VIEW: DataView = new DataView(new ArrayBuffer(0));
 
+/** The buffer that holds a value of at least this size is never reused, so a reader may keep a view of the value. */
+export const LARGE_VALUE_BYTES = 64 << 10;
+
 export interface Entries {
   readonly bytes: Buffer;
   /** A view of `bytes`. */
   readonly view: DataView;
   readonly places: Int32Array;
-  readonly count: number;
+  /** Present if the buffer may be reused. It stays unchanged between `hold` and `release`. */
+  hold?(): void;
+  release?(): void;
 }
 
 /** The location of a key in a buffer. */
 export interface KeyPlace {
-  readonly bytes: Uint8Array;
   readonly view: DataView;
   readonly keyStart: number;
   readonly keyEnd: number;
@@ -64,11 +67,9 @@ export function compareBytes(
   return length - otherLength;
 }
 
-/** The first entry whose key is `key` or greater; `count` when there is none. */
-export function findEntry(entries: Entries, key: KeyPlace): number {
-  const { count } = entries;
-  // Usually all entries are below the key.
-  return count > 0 && isBelow(entries, count - 1, key, 0) ? count : search(entries, key, 0, count, 0);
+/** Returns the first of the sorted entries from `from` up to `end` whose key is at least `key`, or `end`. */
+export function findEntry(entries: Entries, key: KeyPlace, from: number, end: number): number {
+  return search(entries, key, from, end, 0);
 }
 
 /**
@@ -99,7 +100,11 @@ function search(entries: Entries, key: KeyPlace, from: number, end: number, shar
   return low;
 }
 
-function isBelow({ view, places }: Entries, entry: number, key: KeyPlace, shared: number): boolean {
+function isBelow(entries: Entries, entry: number, key: KeyPlace, shared: number): boolean {
+  return compareEntry(entries, entry, key, shared) < 0;
+}
+
+export function compareEntry({ view, places }: Entries, entry: number, key: KeyPlace, shared: number): number {
   const at = PLACES * entry;
-  return compareWith(view, places[at]!, places[at + 1]!, key, shared) < 0;
+  return compareWith(view, places[at]!, places[at + 1]!, key, shared);
 }

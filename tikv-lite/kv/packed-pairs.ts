@@ -1,6 +1,6 @@
 /**
  * Key-value pairs packed into one buffer, so that a scan result with thousands of pairs needs no object per pair. If
- * all pairs come from the same decompressed part of an SSTable or from the same WAL, the result refers to that existing
+ * all pairs come from the same buffer of the block cache or of a memtable, the result refers to that existing
  * buffer. Otherwise the pairs are copied into a new buffer.
  */
 
@@ -13,7 +13,7 @@ const FIRST_PAIRS = 1024;
 const FIRST_BYTES = 256 << 10;
 
 /**
- * Returns whether the entries are nearly contiguous between the first and the last. In a WAL they may be in any order.
+ * Returns whether the entries are nearly contiguous between the first and the last. In a memtable they may be in any order.
  */
 function areTogether(places: Int32Array, from: number, to: number): boolean {
   const start = places[PLACES * from]!;
@@ -29,11 +29,10 @@ function areTogether(places: Int32Array, from: number, to: number): boolean {
 export class PackedPairs {
   bytes: Buffer = NOTHING;
   #view = NO_VIEW;
-  /** The bytes belong to another object, which keeps them unchanged while the page is read. */
-  #isBorrowed = false;
+  /** The owner of the bytes, unless the page has its own. */
+  #lender: Entries | undefined;
   /** The bytes in use, including gaps between pairs. */
   #filled = 0;
-  #held: SharedMemory[] = [];
   count = 0;
   /** For pair i, starting at `PLACES * i`: the start and end of its key and of its value. */
   places: Int32Array;
@@ -50,21 +49,15 @@ export class PackedPairs {
   /** Returns the page's memory to the pool, after which its bytes must not be read. Calling it is optional. */
   release(): void {
     this.count = 0;
-    if (!this.#isBorrowed && this.bytes !== NOTHING) giveBackMemory(this.bytes.buffer as ArrayBuffer);
+    if (this.#lender !== undefined) this.#lender.release?.();
+    else if (this.bytes !== NOTHING) giveBackMemory(this.bytes.buffer as ArrayBuffer);
+    this.#lender = undefined;
     this.bytes = NOTHING;
-    for (const segment of this.#held) segment.release();
-    this.#held = [];
-  }
-
-  /** Keeps a segment alive that the page may point into. */
-  hold(segment: SharedMemory): void {
-    segment.hold();
-    this.#held.push(segment);
   }
 
   /** Reserves space and returns its offset. This may replace `bytes`. */
   reserve(length: number): number {
-    if (this.#isBorrowed) this.#moveIn();
+    if (this.#lender !== undefined) this.#moveIn(this.#lender);
     const at = this.#filled;
     this.#filled += length;
     if (this.#filled > this.bytes.length) {
@@ -92,14 +85,17 @@ export class PackedPairs {
   }
 
   /** Adds the entries `from` … `to` − 1 without deletions. They are not copied while all come from one buffer. */
-  addEntries({ bytes, view, places }: Entries, from: number, to: number): void {
+  addEntries(entries: Entries, from: number, to: number): void {
+    const { bytes, view, places } = entries;
+    if (to === from + 1 && places[PLACES * from + 2]! < 0) return;
     if (this.bytes === NOTHING) {
       this.bytes = bytes;
       this.#view = view;
-      this.#isBorrowed = true;
+      this.#lender = entries;
+      entries.hold?.();
     }
     this.#makeRoom(to - from);
-    if (this.#isBorrowed && this.bytes === bytes) this.#addPlaces(places, from, to, 0);
+    if (this.#lender === entries) this.#addPlaces(places, from, to, 0);
     else this.#copy(view, places, from, to);
   }
 
@@ -137,19 +133,19 @@ export class PackedPairs {
   }
 
   /** Copies borrowed bytes into the page's own buffer. Negative value offsets are placeholders and stay unchanged. */
-  #moveIn(): void {
+  #moveIn(lender: Entries): void {
     const { places, count } = this;
     const view = this.#view;
     this.bytes = NOTHING;
-    this.#isBorrowed = false;
-    if (count === 0) return;
-    const step = areTogether(places, 0, count) ? count : 1;
+    this.#lender = undefined;
+    const step = count > 0 && areTogether(places, 0, count) ? count : 1;
     for (let pair = 0; pair < count; pair += step) {
       const start = places[PLACES * pair]!;
       const end = places[PLACES * (pair + step) - 1]!;
       const at = this.append(view, start, end);
       for (let i = PLACES * pair; i < PLACES * (pair + step); i++) if (places[i]! >= 0) places[i]! += at - start;
     }
+    lender.release?.();
   }
 
   key(pair: number): Key {
@@ -176,12 +172,6 @@ export class PackedPairs {
     }
     return pairs;
   }
-}
-
-/** Reference-counted memory that a page points into. */
-interface SharedMemory {
-  hold(): void;
-  release(): void;
 }
 
 export interface PackedPage {

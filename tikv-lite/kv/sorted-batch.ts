@@ -228,6 +228,10 @@ export class SortedBatch {
   }
 }
 
+export function lastKeyOf(operation: WriteOperation): Key {
+  return operation.kind === 'run' ? operation.lastKey : operation.key;
+}
+
 export function keyCountOf(operations: readonly WriteOperation[]): number {
   let count = 0;
   for (const operation of operations) count += operation.kind === 'run' ? operation.count : 1;

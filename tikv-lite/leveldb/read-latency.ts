@@ -1,5 +1,5 @@
 /**
- * Decides whether point reads may run synchronously on the event loop. If the data is in the OS page cache, a
+ * Decides whether small file reads may run synchronously on the event loop. If the data is in the OS page cache, a
  * synchronous read costs a quarter of a read on the thread pool. If it has to come from disk, a synchronous read blocks
  * all sessions. Which case applies cannot be predicted, so reads are timed. After a few slow ones, reads use the thread
  * pool for a while.
@@ -60,7 +60,7 @@ export class ReadLatency {
   }
 
   /** Runs a read when a thread is available for it. */
-  forEachSequentially<T>(read: () => Promise<T>): Promise<T> {
+  inThread<T>(read: () => Promise<T>): Promise<T> {
     const result = this.#threads.shift()!.then(read);
     const ended = (): void => {};
     this.#threads.push(result.then(ended, ended));

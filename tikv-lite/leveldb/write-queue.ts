@@ -1,31 +1,34 @@
 /**
- * The queue of writes that are waiting for LevelDB. Writes are collected in groups ("generations"), and each group
- * becomes one LevelDB batch. The oldest group may be in the process of being written, and the newest accepts writes
- * until it is full. Reads check all groups, newest first.
+ * The writes that are waiting for LevelDB. They are already in a memtable, so a batch is only a run of its entries. The
+ * oldest batch may be in flight, and the newest accepts writes until it is full.
  */
 
-import { defined, type Key, type KeyRange, nextKey, reportIfBug } from '../../base/index.ts';
+import { defined, reportIfBug } from '../../base/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
-import { livePair, mergePending, type PendingPair } from '../kv/merge-scan.ts';
-import { keyCountOf } from '../kv/sorted-batch.ts';
-import { PendingWrites } from './pending-writes.ts';
+import type { Memtable } from './memtable.ts';
 
 /** The size at which a batch is closed. Building one costs the event loop about 10 ms per MB. */
-const MAX_GENERATION_BYTES = 1 << 20;
+const MAX_BATCH_BYTES = 1 << 20;
 
-/** A write of this many keys starts a new generation, which can then benefit from their being sorted. */
-const OWN_GENERATION = 1024;
-
-/** One batch of merged writes, with the promise of its completion. */
-export class Generation {
-  readonly writes: PendingWrites;
-  readonly done: Promise<void>;
+/** The entries of `memtable` from `from` up to `to`, which LevelDB writes atomically. */
+export class QueuedBatch {
+  readonly memtable: Memtable;
+  readonly from: number;
+  to: number;
+  sizeBytes = 0;
   sync = false;
+  done!: Promise<void>;
   resolve!: () => void;
   reject!: (error: Error) => void;
 
-  constructor(writes: PendingWrites) {
-    this.writes = writes;
+  constructor(memtable: Memtable) {
+    this.memtable = memtable;
+    this.from = memtable.count;
+    this.to = memtable.count;
+    this.renewPromise();
+  }
+
+  renewPromise(): void {
     this.done = new Promise((resolve, reject) => {
       this.resolve = resolve;
       this.reject = reject;
@@ -34,146 +37,64 @@ export class Generation {
   }
 }
 
-/** Smaller generations are merged once they are written, because every scan page checks each retained one. */
-const SMALL_GENERATION_BYTES = 32 << 10;
-
 export class WriteQueue {
-  #generations: Generation[] = [];
-  /** Written since `keepLanded`, oldest first. */
-  #landed: PendingWrites[] | undefined;
-  #landedBytes = 0;
-  #isFlying = false;
+  readonly #batches: QueuedBatch[] = [];
+  #sizeBytes = 0;
+  #isInFlight = false;
 
   get sizeBytes(): number {
-    let sizeBytes = 0;
-    for (const { writes } of this.#generations) sizeBytes += writes.sizeBytes;
-    return sizeBytes;
+    return this.#sizeBytes;
   }
 
-  get isFlying(): boolean {
-    return this.#isFlying;
+  get isInFlight(): boolean {
+    return this.#isInFlight;
   }
 
-  /** The next one to write, if any and if none is in flight. */
-  get waiting(): Generation | undefined {
-    return this.#isFlying ? undefined : this.#generations[0];
+  /** The next batch to write, unless one is in flight. */
+  get waiting(): QueuedBatch | undefined {
+    return this.#isInFlight ? undefined : this.#batches[0];
   }
 
-  /** The newest one: when it is written, everything added so far is. */
-  get newest(): Generation | undefined {
-    return this.#generations.at(-1);
+  /** When this batch is written, everything that was added so far is. */
+  get newest(): QueuedBatch | undefined {
+    return this.#batches.at(-1);
   }
 
-  add(operations: readonly WriteOperation[], sync: boolean): Generation {
-    let newest = this.newest;
-    const isClosed = (this.#isFlying && this.#generations.length === 1) || keyCountOf(operations) >= OWN_GENERATION;
-    if (newest === undefined || isClosed || newest.writes.sizeBytes >= MAX_GENERATION_BYTES) {
-      newest = new Generation(new PendingWrites());
-      this.#generations.push(newest);
+  /** Adds the operations to the memtable, where reads see them at once, and returns their batch. */
+  add(memtable: Memtable, operations: readonly WriteOperation[], sync: boolean): QueuedBatch {
+    let batch = this.newest;
+    const isSent = this.#isInFlight && this.#batches.length === 1;
+    if (batch?.memtable !== memtable || isSent || batch.sizeBytes >= MAX_BATCH_BYTES) {
+      batch = new QueuedBatch(memtable);
+      this.#batches.push(batch);
     }
-    newest.writes.add(operations);
-    if (sync) newest.sync = true;
-    return newest;
+    const before = memtable.sizeBytes;
+    memtable.add(operations);
+    batch.to = memtable.count;
+    batch.sizeBytes += memtable.sizeBytes - before;
+    this.#sizeBytes += memtable.sizeBytes - before;
+    if (sync) batch.sync = true;
+    return batch;
   }
 
-  takeOff(): Generation {
-    this.#isFlying = true;
-    return defined(this.#generations[0], 'a batch is waiting');
+  send(): QueuedBatch {
+    this.#isInFlight = true;
+    return defined(this.#batches[0], 'a batch is waiting');
   }
 
-  landed(): void {
-    this.#isFlying = false;
-    const generation = this.#generations.shift();
-    if (this.#landed !== undefined && generation !== undefined) {
-      const last = this.#landed.at(-1);
-      if (last !== undefined && generation.writes.sizeBytes < SMALL_GENERATION_BYTES) last.addNewer(generation.writes);
-      else this.#landed.push(generation.writes);
-      this.#landedBytes += generation.writes.sizeBytes;
-    }
-    generation?.resolve();
+  written(): void {
+    this.#isInFlight = false;
+    const batch = defined(this.#batches.shift(), 'a batch is in flight');
+    this.#sizeBytes -= batch.sizeBytes;
+    batch.resolve();
   }
 
-  /** Retains the batches written from now on for `collectSince`. */
-  keepLanded(): void {
-    this.#landed = [];
-    this.#landedBytes = 0;
-  }
-
-  forgetLanded(): void {
-    this.#landed = undefined;
-    this.#landedBytes = 0;
-  }
-
-  get landedBytes(): number {
-    return this.#landedBytes;
-  }
-
-  /** Rejects all waiting callers after a failure. The writes stay visible and at the head of the queue. */
+  /** Rejects all waiting callers after a failure. The batches stay in the queue. */
   fail(error: Error): void {
-    this.#isFlying = false;
-    const failed = this.#generations;
-    if (failed.length === 0) return;
-    const merged = new PendingWrites();
-    for (let i = failed.length - 1; i >= 0; i--) merged.addOlder((failed[i] as Generation).writes);
-    this.#generations = [new Generation(merged)];
-    for (const generation of failed) generation.reject(error);
-  }
-
-  removeRange(range: KeyRange): void {
-    for (const { writes } of this.#generations) writes.removeRange(range);
-  }
-
-  /** TOMBSTONE when deleted, undefined when nothing is pending for the key. */
-  get(key: Key): Uint8Array | undefined {
-    for (let i = this.#generations.length - 1; i >= 0; i--) {
-      const value = (this.#generations[i] as Generation).writes.get(key);
-      if (value !== undefined) return value;
+    this.#isInFlight = false;
+    for (const batch of this.#batches) {
+      batch.reject(error);
+      batch.renewPromise();
     }
-    return undefined;
   }
-
-  /** Returns the pending writes in a range that affect a page of `limit` pairs, in scan order. */
-  collect(range: KeyRange, limit: number, reverse: boolean): PendingPair[] {
-    return collectFrom(
-      this.#generations.map(({ writes }) => writes),
-      range,
-      limit,
-      reverse,
-    );
-  }
-
-  /** Like `collect`, for a page of the data that LevelDB held when `keepLanded` was called. */
-  collectSince(range: KeyRange, limit: number): PendingPair[] {
-    const pending = this.#generations.map(({ writes }) => writes);
-    return collectFrom([...(this.#landed ?? []), ...pending], range, limit, false);
-  }
-
-  copy(): PendingWrites {
-    const copy = new PendingWrites();
-    for (let i = this.#generations.length - 1; i >= 0; i--) copy.addOlder((this.#generations[i] as Generation).writes);
-    return copy;
-  }
-}
-
-/** The result is complete up to its `limit`-th put. */
-function collectFrom(
-  writes: readonly PendingWrites[],
-  range: KeyRange,
-  limit: number,
-  reverse: boolean,
-): PendingPair[] {
-  let merged: PendingPair[] = [];
-  let rest = range;
-  for (let i = writes.length - 1; i >= 0; i--) {
-    const older = (writes[i] as PendingWrites).collect(rest, limit + merged.length, reverse);
-    if (older.length === 0) continue;
-    merged = mergePending(merged, older, reverse);
-    const last = livePair(merged, limit);
-    if (last < 0) continue;
-    merged.length = last + 1;
-    // Older generations need not be read beyond this key.
-    const { key } = merged[last] as PendingPair;
-    rest = reverse ? { ...range, start: key } : { ...range, end: nextKey(key) };
-  }
-  return merged;
 }

@@ -7,7 +7,7 @@
  * has kept both, so the proof also holds for a directory on which an older version has run.
  */
 
-import { type Disk, DiskError, type Key, type RegionId } from '../../base/index.ts';
+import { type Disk, DiskError, type Key, type RegionId, type Timers } from '../../base/index.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
 import { type StoredFiles, verifyStoredFiles } from '../leveldb/recovery/stored-files.ts';
 import { readStoredRange, type StoredRange } from '../leveldb/recovery/stored-range.ts';
@@ -20,6 +20,7 @@ import { damagedStore, StoreError } from './store-error.ts';
 
 export interface InspectOptions {
   readonly disk: Disk;
+  readonly timers: Timers;
   readonly directory: string;
   readonly segmentBytes: number;
   /** The id in the `STORE` file, or undefined if there is no such file. */
@@ -52,7 +53,7 @@ async function inspect(options: InspectOptions): Promise<InspectedFiles> {
   const { disk, directory, segmentBytes, storeId, engine } = options;
   const levelFiles = engine === undefined ? await verifyStoredFiles(disk, `${directory}/kv`) : undefined;
   const read = async (range: typeof APPLY_STATES): Promise<StoredRange> => {
-    if (levelFiles !== undefined) return readStoredRange(disk, `${directory}/kv`, levelFiles, range);
+    if (levelFiles !== undefined) return readStoredRange(options, `${directory}/kv`, levelFiles, range);
     if (engine === undefined) return NO_RECORDS;
     const pairs = await engine.scan(range, Number.MAX_SAFE_INTEGER, false);
     const written = new Map(pairs.map(({ key, value }) => [key, value]));

@@ -68,7 +68,7 @@ export interface StoreOptions {
   readonly cacheBytes?: number;
   /** False turns off all caches and shortcuts (see tikv-lite/README.md). The default is true. */
   readonly shortcuts?: boolean | undefined;
-  /** LevelDB's block cache; default 64 MB. */
+  /** The engine's block cache; default 64 MB. */
   readonly blockCacheBytes?: number;
   /** Size of a log segment, at least 256 KB; default 16 MB. Three quarters of it bound a proposal, too. */
   readonly segmentBytes?: number;
@@ -132,7 +132,7 @@ const FIRST_PEER = 3 as PeerId;
  * Rejects with StoreError ('locked', 'format-too-new', 'corrupt', 'mismatch') or DiskError; then nothing stays open.
  */
 export async function openStore(env: Env, options: StoreOptions): Promise<Store> {
-  const claimed = options.claimed ?? (await claimDirectory(env.disk, options));
+  const claimed = options.claimed ?? (await claimDirectory(env, options));
   try {
     return await openClaimed(env, options, claimed);
   } catch (error) {
@@ -146,7 +146,7 @@ export async function openStore(env: Env, options: StoreOptions): Promise<Store>
  * such as PD's files, calls this first. Rejects as `openStore`.
  */
 export async function claimDirectory(
-  disk: Disk,
+  { disk, timers }: Pick<Env, 'disk' | 'timers'>,
   options: {
     readonly directory: string;
     readonly segmentBytes?: number | undefined;
@@ -168,7 +168,14 @@ export async function claimDirectory(
     const identity = await readStoreIdentity(disk, directory);
     engine = await options.openEngine?.();
     const storeId = identity?.storeId;
-    let files: InspectedFiles | undefined = await inspectDirectory({ disk, directory, segmentBytes, storeId, engine });
+    let files: InspectedFiles | undefined = await inspectDirectory({
+      disk,
+      timers,
+      directory,
+      segmentBytes,
+      storeId,
+      engine,
+    });
     const take: ClaimedDirectory['take'] = () => {
       const taken = { ...defined(files, 'a claimed directory is opened once'), engine };
       files = undefined;

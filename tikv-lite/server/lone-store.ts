@@ -72,7 +72,7 @@ export async function openLoneStore(env: Env, options: LoneStoreOptions): Promis
   const { directory, pdDirectory } = options;
   await refuseForeignDirectory(env.disk, directory);
   await takeReplacement(env.disk, directory, pdDirectory);
-  const claimed = await claimDirectory(env.disk, options);
+  const claimed = await claimDirectory(env, options);
   try {
     await requireSameCluster(env, options, claimed);
     return await openClaimed(env, options, claimed);

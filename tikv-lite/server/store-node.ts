@@ -139,7 +139,7 @@ export interface StoreNode {
  * 'mismatch' if it belongs to another cluster, …), DiskError or PdError.
  */
 export async function openStoreNode(env: Env, options: StoreNodeOptions): Promise<StoreNode> {
-  const claimed = options.claimed ?? (await claimDirectory(env.disk, options));
+  const claimed = options.claimed ?? (await claimDirectory(env, options));
   try {
     return await assemble(env, { ...options, claimed }, await identify(env, options, claimed.identity));
   } catch (error) {

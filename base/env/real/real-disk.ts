@@ -2,6 +2,7 @@
 
 import { closeSync, constants, promises as fs, openSync, readSync, writev } from 'node:fs';
 import { dirname } from 'node:path';
+import { partOf } from '../../codec/bytes.ts';
 import { type Disk, DiskError, type DiskErrorCode, type DiskFile } from '../env.ts';
 import { DirectWriter } from './direct-writer.ts';
 import { lockFile } from './lock-file.ts';
@@ -119,10 +120,10 @@ class RealFile implements DiskFile {
     });
   }
 
-  readNow(offset: number, length: number): Uint8Array {
-    const buffer = Buffer.allocUnsafe(length);
+  readNow(offset: number, length: number, into?: Buffer): Uint8Array {
+    const buffer = into === undefined ? Buffer.allocUnsafe(length) : partOf(into, 0, length);
     try {
-      return buffer.subarray(0, fillNow(this.#handle.fd, offset, buffer));
+      return partOf(buffer, 0, fillNow(this.#handle.fd, offset, buffer));
     } catch (error) {
       throw toDiskError(error, this.path);
     }

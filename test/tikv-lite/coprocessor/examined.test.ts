@@ -43,7 +43,7 @@ const request: CoprocessorRequest = {
 test("the bytes of rows are counted where they lie in LevelDB's log in falling order", async () => {
   const directory = await temporaryDirectory();
   const { timers, disk } = realEnv;
-  const engine = await openLevelEngine({ directory: join(directory.path, 'db'), timers, disk, directScanPairs: 1 });
+  const engine = await openLevelEngine({ directory: join(directory.path, 'db'), timers, disk });
   try {
     const encoder = new RowEncoder([value]);
     const rows = Array.from({ length: ROWS }, (_, i) => ROWS - i).map((row) => ({

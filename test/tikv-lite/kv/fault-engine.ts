@@ -4,6 +4,7 @@
  */
 
 import { chain, DiskError, type Key, type KeyRange, type KvPair, type ValueOrPromise } from '../../../base/index.ts';
+import { rangeContains } from '../../../tikv-lite/kv/key-tree.ts';
 import type {
   KvEngine,
   KvEngineState,
@@ -11,14 +12,19 @@ import type {
   WriteOperation,
   WriteOptions,
 } from '../../../tikv-lite/kv/kv-engine.ts';
-import { mergePage, TOMBSTONE } from '../../../tikv-lite/kv/merge-scan.ts';
-import { PendingWrites } from '../../../tikv-lite/leveldb/pending-writes.ts';
+import { mergePage, type PendingPair, TOMBSTONE } from '../../../tikv-lite/kv/merge-scan.ts';
+import { keyByKey } from '../../../tikv-lite/kv/sorted-batch.ts';
+
+function overlayOf(writes: ReadonlyMap<Key, Uint8Array>, range: KeyRange, reverse: boolean): PendingPair[] {
+  const pairs = [...writes].filter(([key]) => rangeContains(range, key)).map(([key, value]) => ({ key, value }));
+  return pairs.sort((a, b) => (a.key < b.key === reverse ? 1 : -1));
+}
 
 export class FaultEngine implements KvEngine {
   readonly #inner: KvEngine;
   #injected: 'ENOSPC' | 'EIO' | undefined;
   #failure: DiskError | undefined;
-  #waiting = new PendingWrites();
+  #waiting = new Map<Key, Uint8Array>();
 
   constructor(inner: KvEngine) {
     this.#inner = inner;
@@ -39,7 +45,7 @@ export class FaultEngine implements KvEngine {
   }
 
   get pendingBytes(): number {
-    return this.#inner.pendingBytes + this.#waiting.sizeBytes;
+    return [...this.#waiting].reduce((sum, [key, value]) => sum + key.length + value.length, this.#inner.pendingBytes);
   }
 
   get(key: Key): Uint8Array | undefined {
@@ -49,7 +55,7 @@ export class FaultEngine implements KvEngine {
   }
 
   scan(range: KeyRange, limit: number, reverse: boolean): ValueOrPromise<readonly KvPair[]> {
-    const overlay = this.#waiting.collect(range, limit, reverse);
+    const overlay = overlayOf(this.#waiting, range, reverse);
     if (overlay.length === 0) return this.#inner.scan(range, limit, reverse);
     return chain(this.#inner.scan(range, limit + overlay.length, reverse), (base) =>
       mergePage(base, overlay, limit, reverse),
@@ -58,14 +64,14 @@ export class FaultEngine implements KvEngine {
 
   snapshot(): KvSnapshot {
     const inner = this.#inner.snapshot();
-    const waiting = this.#waiting.copy();
+    const waiting = new Map(this.#waiting);
     return {
       get: (key) => {
         const pending = waiting.get(key);
         return pending === undefined ? inner.get(key) : pending === TOMBSTONE ? undefined : pending;
       },
       scan: (range, limit, reverse) => {
-        const overlay = waiting.collect(range, limit, reverse);
+        const overlay = overlayOf(waiting, range, reverse);
         return chain(inner.scan(range, limit + overlay.length, reverse), (base) =>
           mergePage(base, overlay, limit, reverse),
         );
@@ -79,7 +85,8 @@ export class FaultEngine implements KvEngine {
     const failure = this.#failure ?? this.#strike();
     if (isRefusing && options.keep !== true) return Promise.reject(this.#refusal());
     if (failure === undefined) return this.#inner.write(operations, options);
-    this.#waiting.add(operations);
+    for (const operation of keyByKey(operations))
+      this.#waiting.set(operation.key, operation.kind === 'put' ? operation.value : TOMBSTONE);
     return Promise.reject(failure);
   }
 
@@ -97,7 +104,7 @@ export class FaultEngine implements KvEngine {
       operations.push(value === TOMBSTONE ? { kind: 'delete', key } : { kind: 'put', key, value });
     }
     await this.#inner.write(operations, { sync: true });
-    this.#waiting = new PendingWrites();
+    this.#waiting = new Map();
     this.#failure = undefined;
     return true;
   }

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { DiskError, keyOf, realEnv, type Timers } from '../../../base/index.ts';
 import { openLevelEngine } from '../../../tikv-lite/index.ts';
-import { damageOf } from '../../../tikv-lite/leveldb/sstable/sstable.ts';
+import { findDamage } from '../../../tikv-lite/leveldb/sstable/table-file.ts';
 import { put } from '../kv/engine-conformance.ts';
 import { temporaryDirectory } from '../kv/temporary-directory.ts';
 
@@ -35,9 +35,8 @@ async function firstTable(directory: string): Promise<string> {
   return join(directory, name);
 }
 
-function lookAt(table: Uint8Array): string | undefined {
-  const steps = damageOf(table);
-  for (let step = steps.next(); ; step = steps.next()) if (step.done === true) return step.value;
+function lookAt(table: Uint8Array): Promise<string | undefined> {
+  return findDamage({ read: async (offset, length) => table.subarray(offset, offset + length) }, table.length);
 }
 
 async function changeByte(path: string): Promise<void> {
@@ -48,15 +47,15 @@ async function changeByte(path: string): Promise<void> {
 
 test('a changed byte is found wherever it is', async (context) => {
   const table = await readFile(await firstTable(await fill(context)));
-  assert.equal(lookAt(table), undefined);
+  assert.equal(await lookAt(table), undefined);
   // All but the padding in front of the last eight bytes.
   for (let at = 0; at < table.length - 48; at += 97) {
     table[at]! ^= 16;
-    assert.notEqual(lookAt(table), undefined, `byte ${at} of ${table.length}`);
+    assert.notEqual(await lookAt(table), undefined, `byte ${at} of ${table.length}`);
     table[at]! ^= 16;
   }
-  assert.notEqual(lookAt(table.subarray(0, -1)), undefined);
-  assert.notEqual(lookAt(new Uint8Array(0)), undefined);
+  assert.notEqual(await lookAt(table.subarray(0, -1)), undefined);
+  assert.notEqual(await lookAt(new Uint8Array(0)), undefined);
 });
 
 test('a damaged table is refused at the start, by name', async (context) => {

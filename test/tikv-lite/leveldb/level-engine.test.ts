@@ -8,15 +8,17 @@ import { openLevelEngine } from '../../../tikv-lite/index.ts';
 import { engineConformance, put, readable } from '../kv/engine-conformance.ts';
 import { temporaryDirectory } from '../kv/temporary-directory.ts';
 
-for (const directScanPairs of [undefined, 1])
-  engineConformance(`LevelEngine, direct scans from ${directScanPairs ?? 'many'} pairs on`, async () => {
+const SIZES = { default: {}, 'tiny memtables and no cache': { writeBufferBytes: 2000, blockCacheBytes: 0 } };
+
+for (const [name, sizes] of Object.entries(SIZES))
+  engineConformance(`LevelEngine (${name})`, async () => {
     const directory = await temporaryDirectory();
     const { timers, disk } = realEnv;
     const options = {
       directory: join(directory.path, 'db'),
       timers,
       disk,
-      ...(directScanPairs && { directScanPairs }),
+      ...sizes,
     };
     let engine = await openLevelEngine(options);
     return {
@@ -100,14 +102,14 @@ test('the space of many deleted keys comes back without further writes', async (
   );
   await engine.flush();
   const range = { start: keyOf('d'), end: keyOf('e') };
-  assert.ok((await engine.approximateSizeBytes(range)) > 3 << 20);
+  assert.ok(engine.approximateSizeBytes(range) > 3 << 20);
   await engine.write(
     keys.slice(100).map((key) => ({ kind: 'delete', key })),
     { sync: false },
   );
   await engine.flush();
   while (delays.length > 0) delays.shift()!();
-  while ((await engine.approximateSizeBytes(range)) > 1 << 20) await yieldNow(realEnv.timers);
+  while (engine.approximateSizeBytes(range) > 1 << 20) await yieldNow(realEnv.timers);
   assert.equal((await engine.scan(range, 1000, false)).length, 100);
   await engine.close();
   await directory.remove();

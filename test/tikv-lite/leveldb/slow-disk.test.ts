@@ -1,10 +1,12 @@
 /** Tests real LevelDB with a fake clock that controls how long each read appears to take. */
 
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { isPromise, keyOf, MAX_TS, realEnv, type Ts } from '../../../base/index.ts';
 import { CachedEngine, openLevelEngine } from '../../../tikv-lite/index.ts';
+import { ReadLatency } from '../../../tikv-lite/leveldb/read-latency.ts';
 import { dataKey } from '../../../tikv-lite/mvcc/keys.ts';
 import { readNewest, readTsOf, readValue } from '../../../tikv-lite/mvcc/read.ts';
 import { runCommand } from '../../../tikv-lite/mvcc/reader.ts';
@@ -12,14 +14,21 @@ import { encodeVersion, valueBytesOf } from '../../../tikv-lite/mvcc/version.ts'
 import { temporaryDirectory } from '../kv/temporary-directory.ts';
 
 const KEYS = Array.from({ length: 20 }, (_, i) => keyOf(`k${i}`));
+/** Every value is padded to this size, so that it has a block of its own. */
+const BLOCK_BYTES = 4096;
 const UNSYNCED = { sync: false };
 
 const version = (key: string, text: string) => ({
   kind: 'put' as const,
   key: dataKey(keyOf(key)),
-  value: encodeVersion({ kind: 'put', startTs: 1n as Ts, commitTs: 2n as Ts, value: Buffer.from(text) }),
+  value: encodeVersion({
+    kind: 'put',
+    startTs: 1n as Ts,
+    commitTs: 2n as Ts,
+    value: Buffer.from(text.padEnd(BLOCK_BYTES)),
+  }),
 });
-const textOf = (record: Uint8Array | undefined) => record && String(valueBytesOf(record));
+const textOf = (record: Uint8Array | undefined) => record && String(valueBytesOf(record)).trimEnd();
 
 async function open(t: TestContext) {
   const directory = await temporaryDirectory();
@@ -30,6 +39,7 @@ async function open(t: TestContext) {
     KEYS.map((key) => version(key, key)),
     UNSYNCED,
   );
+  await level.flush();
   const cached = new CachedEngine(level, { cachedRange: { start: keyOf('d') }, quotaBytes: 1 << 20 });
   return { clock, level, cached };
 }
@@ -46,20 +56,34 @@ test('reads leave the event loop when the disk turns out slow, and come back', a
   assert.equal(isPromise(level.fetch(KEYS.map(dataKey))), false);
 });
 
-test('a slow read now and then is not the disk', async (t) => {
-  const { clock, level } = await open(t);
+test('a scan reads in the thread pool while the disk is slow', async (t) => {
+  const { level } = await open(t);
+  for (const key of KEYS.slice(0, 4)) level.get(dataKey(key));
+  const scanned = level.scan({ start: dataKey(keyOf('k7')) }, 2, false);
+  assert.ok(isPromise(scanned));
+  assert.deepEqual(
+    (await scanned).map(({ value }) => textOf(value)),
+    ['k7', 'k8'],
+  );
+});
+
+test('an occasional slow read does not count as a slow disk', () => {
+  let nowMs = 0;
+  const latency = new ReadLatency({ monotonicMs: () => nowMs });
   for (let i = 0; i < 1000; i++) {
-    clock.stepMs = i % 20 === 0 ? 5 : 0;
-    level.get(keyOf('any'));
-    assert.equal(level.isSlow, false);
+    latency.beginRead();
+    nowMs += i % 20 === 0 ? 5 : 0;
+    latency.endRead(BLOCK_BYTES);
+    assert.equal(latency.isSlow, false);
   }
 });
 
-test('nor is the time that a long value takes', async (t) => {
+test('the time that a long value takes does not count as a slow disk', async (t) => {
   const { level } = await open(t);
-  const long = version('long', 'x'.repeat(1 << 20));
-  await level.write([long], UNSYNCED);
-  for (let i = 0; i < 10; i++) level.get(long.key);
+  const long = KEYS.map((key) => ({ kind: 'put' as const, key, value: randomBytes(200_000) }));
+  await level.write(long, UNSYNCED);
+  await level.flush();
+  for (const key of KEYS) assert.equal(level.get(key)?.length, 200_000);
   assert.equal(level.isSlow, false);
 });
 
@@ -80,12 +104,12 @@ test('a command is suspended once for all its keys', async (t) => {
 
 test('a point read fills the cache, but not with what was replaced meanwhile', async (t) => {
   const { cached } = await open(t);
-  await cached.fetch(KEYS.map(dataKey));
+  await cached.fetch(KEYS.slice(10).map(dataKey));
   const [first, second] = [readNewest(cached, keyOf('k1')), readValue(cached, keyOf('k2'), readTsOf(MAX_TS))];
   assert.ok(isPromise(first) && isPromise(second));
   await Promise.all([cached.write([version('k2', 'new')], UNSYNCED), first, second]);
-  assert.deepEqual(readNewest(cached, keyOf('k1')), Buffer.from('k1'));
-  assert.deepEqual(readNewest(cached, keyOf('k2')), Buffer.from('new'));
+  assert.deepEqual(readNewest(cached, keyOf('k1')), Buffer.from('k1'.padEnd(BLOCK_BYTES)));
+  assert.deepEqual(readNewest(cached, keyOf('k2')), Buffer.from('new'.padEnd(BLOCK_BYTES)));
 });
 
 test('an engine that is closed answers those who wait for a thread first', async (t) => {

@@ -19,7 +19,7 @@ function mixed(random: SeededRandom, length: number): Buffer {
 
 test('blocks of one fragment and of many are read as LevelDB wrote them', async (t) => {
   const directory = await temporaryDirectory();
-  const engine = await openLevelEngine({ ...realEnv, directory: join(directory.path, 'db'), directScanPairs: 1 });
+  const engine = await openLevelEngine({ ...realEnv, directory: join(directory.path, 'db') });
   t.after(() => engine.close().then(() => directory.remove()));
   const random = new SeededRandom(1);
   const lengths = [5000, 200_000, 3_000_000, ...Array.from({ length: 40 }, (_, i) => 65_500 + i)];
@@ -32,7 +32,7 @@ test('blocks of one fragment and of many are read as LevelDB wrote them', async 
   await engine.flush();
   for (const { key, value } of puts) {
     const page = await engine.scanPacked({ start: key }, 1);
-    assert.ok(page?.pairs.value(0).equals(value), `${key} bytes`);
+    assert.ok(page.pairs.value(0).equals(value), `${key} bytes`);
   }
 });
 

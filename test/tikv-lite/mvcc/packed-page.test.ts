@@ -50,7 +50,6 @@ test('packed pages have the rows of ordinary ones, at any time', async () => {
     directory: join(directory.path, 'db'),
     timers: realEnv.timers,
     disk: realEnv.disk,
-    directScanPairs: 1,
   });
   const property = fc.asyncProperty(
     anyHistories,

@@ -8,7 +8,7 @@ import { encodeIntHandle, recordKey, recordRange } from '../../../engine/index.t
 import { AbsentKeyFilter } from '../../../tikv-lite/cache/absent-key-filter.ts';
 import { MemoryEngine, MemoryStore, openLoneStore, openStorage, type Storage } from '../../../tikv-lite/index.ts';
 import { DeferredBulkWrites } from '../../../tikv-lite/leveldb/deferred-bulk-writes.ts';
-import { dataKey, familyRange } from '../../../tikv-lite/mvcc/keys.ts';
+import { dataKey } from '../../../tikv-lite/mvcc/keys.ts';
 import { commitTsOf } from '../../../tikv-lite/mvcc/version.ts';
 import { TableWriteTimes } from '../../../tikv-lite/txn/table-write-times.ts';
 import { TransactionRegion } from '../../../tikv-lite/txn/transaction-region.ts';
@@ -70,8 +70,6 @@ async function usedShortcuts(t: TestContext, shortcuts: boolean): Promise<Record
     rangeAndVersionCache: engine.cache !== undefined,
     bloomFilter: filter.callCount() > 0,
     tombstoneRanges: engine.tombstones !== undefined,
-    // The range cache holds only the `d` family, so this page can come only from the files.
-    directScan: (await engine.scanPacked?.(familyRange('h', recordRange(TABLE)), 1 << 20)) !== undefined,
     rowCounts: storage.snapshot(await storage.currentTs()).countRecords?.(8 as TableId) !== undefined,
     tableWriteTimes: unchangedTables.calls.some(({ result }) => result),
     deferredBulkWrites: deferred.callCount() > 0,

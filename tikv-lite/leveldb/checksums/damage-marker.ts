@@ -3,10 +3,11 @@
  * checksums, so without this file the damage could be invisible after a restart.
  */
 
-import { type Disk, DiskError } from '../../../base/index.ts';
-import { damageOf } from '../sstable/sstable.ts';
+import { type Disk, DiskError, reportIfBug } from '../../../base/index.ts';
+import type { DamagedTableError } from '../sstable/sstable.ts';
+import { findDamage } from '../sstable/table-file.ts';
 
-export type MarkerDisk = Pick<Disk, 'readFile' | 'replaceFile' | 'remove'>;
+export type MarkerDisk = Pick<Disk, 'open' | 'readFile' | 'replaceFile' | 'remove'>;
 
 const MARKER = 'DAMAGED';
 
@@ -15,33 +16,61 @@ export const DAMAGE_REMEDY =
   'Put the intact file back if you have it. Otherwise, start a store of a cluster with an empty data directory, ' +
   'and restore a single server from a backup';
 
-export function damageMessage(directory: string, name: string, problem: string): string {
-  return `${directory}/${name} is damaged: ${problem}. ${DAMAGE_REMEDY}`;
+export function damagedFile(directory: string, name: string, problem: string): DiskError {
+  return new DiskError('EIO', `${directory}/${name} is damaged: ${problem}. ${DAMAGE_REMEDY}`);
 }
 
-export function writeDamageMarker(disk: MarkerDisk, directory: string, tables: Iterable<string>): Promise<void> {
-  return disk.replaceFile(`${directory}/${MARKER}`, Buffer.from(`${[...tables].join('\n')}\n`));
-}
+export class DamageMarker {
+  readonly #disk: MarkerDisk;
+  readonly #directory: string;
+  readonly #tables = new Set<string>();
+  #written: Promise<void> = Promise.resolve();
 
-/** Rejects with DiskError EIO unless every listed table still exists and is sound again. */
-export async function requireNoDamage(disk: Pick<Disk, 'readFile'>, directory: string): Promise<void> {
-  const marker = await disk.readFile(`${directory}/${MARKER}`);
-  if (marker === undefined) return;
-  for (const name of Buffer.from(marker).toString().split('\n').filter(Boolean)) {
-    const table = await disk.readFile(`${directory}/${name}`);
-    const problem = table === undefined ? 'a compaction has copied its entries into other tables' : findDamage(table);
-    if (problem !== undefined) throw new DiskError('EIO', damageMessage(directory, name, problem));
+  constructor(disk: MarkerDisk, directory: string) {
+    this.#disk = disk;
+    this.#directory = directory;
+  }
+
+  /** Removes the marker if its tables are sound again. Rejects as `requireNoDamage`. */
+  async clear(): Promise<void> {
+    await requireNoDamage(this.#disk, this.#directory);
+    await this.#disk.remove(`${this.#directory}/${MARKER}`);
+  }
+
+  record({ table }: DamagedTableError, onWarning: ((message: string) => void) | undefined): void {
+    if (this.#tables.has(table)) return;
+    this.#tables.add(table);
+    this.#written = this.#written
+      .then(() =>
+        this.#disk.replaceFile(`${this.#directory}/${MARKER}`, Buffer.from(`${[...this.#tables].join('\n')}\n`)),
+      )
+      .catch((failure: unknown) => onWarning?.(`failed to record the damage (${failure}); do not restart this store`));
+  }
+
+  untilWritten(): Promise<void> {
+    return this.#written;
   }
 }
 
-/** Removes the marker if its tables are sound again. Rejects as `requireNoDamage`. */
-export async function clearDamageMarker(disk: MarkerDisk, directory: string): Promise<void> {
-  await requireNoDamage(disk, directory);
-  await disk.remove(`${directory}/${MARKER}`);
+/** Rejects with DiskError EIO unless every listed table still exists and is sound again. */
+export async function requireNoDamage(disk: Pick<Disk, 'open' | 'readFile'>, directory: string): Promise<void> {
+  const marker = await disk.readFile(`${directory}/${MARKER}`);
+  if (marker === undefined) return;
+  for (const name of Buffer.from(marker).toString().split('\n').filter(Boolean)) {
+    await requireSoundTable(disk, directory, name).catch((error: unknown) => {
+      const isGone = error instanceof DiskError && error.code === 'ENOENT';
+      throw isGone ? damagedFile(directory, name, 'a compaction has copied its entries into other tables') : error;
+    });
+  }
 }
 
-/** Returns a description of the first corruption in a table, or undefined. */
-export function findDamage(table: Uint8Array): string | undefined {
-  const steps = damageOf(table);
-  for (let step = steps.next(); ; step = steps.next()) if (step.done === true) return step.value;
+/** Verifies every block of a table. Rejects with DiskError, which is EIO if the table is damaged. */
+export async function requireSoundTable(disk: Pick<Disk, 'open'>, directory: string, name: string): Promise<void> {
+  const file = await disk.open(`${directory}/${name}`, { create: false, isReadOnly: true });
+  try {
+    const problem = await findDamage(file, await file.size());
+    if (problem !== undefined) throw damagedFile(directory, name, problem);
+  } finally {
+    await file.close().catch(reportIfBug);
+  }
 }

@@ -7,7 +7,7 @@
 
 import { crc32c, storedCrc32c } from '../../kv/crc32c.ts';
 
-const BLOCK_BYTES = 32 << 10;
+export const BLOCK_BYTES = 32 << 10;
 const HEADER_BYTES = 7;
 const FRAGMENT = { full: 1, first: 2, middle: 3, last: 4 } as const;
 
@@ -17,10 +17,13 @@ export interface LogRecord {
   readonly end: number;
 }
 
-/** Yields the records of a file up to the first one that is incomplete or has a wrong checksum. */
-export function* intactRecords(file: Uint8Array): Generator<LogRecord> {
+/**
+ * Yields the records from offset `from` up to the first one that is incomplete or has a wrong checksum. `file` may also be
+ * the rest of a file from a multiple of BLOCK_BYTES on.
+ */
+export function* intactRecords(file: Uint8Array, from = 0): Generator<LogRecord> {
   let fragments: Uint8Array[] = [];
-  for (let at = 0; at + HEADER_BYTES <= file.length; ) {
+  for (let at = from; at + HEADER_BYTES <= file.length; ) {
     const left = BLOCK_BYTES - (at % BLOCK_BYTES);
     if (left < HEADER_BYTES) {
       at += left;

@@ -5,13 +5,18 @@
  * https://github.com/google/leveldb/blob/main/db/version_edit.cc
  */
 
-import { type Key, keyFromBytes } from '../../../base/index.ts';
+import { type Disk, DiskError, type Key, keyFromBytes, viewOf } from '../../../base/index.ts';
 import { Cursor, KEY_SUFFIX_BYTES } from '../sstable/sstable.ts';
-import { type ListedTable, tableName } from '../sstable/table-list.ts';
-import { intactRecords } from './log-records.ts';
+import { BLOCK_BYTES, intactRecords } from './log-records.ts';
 
-export interface ManifestTable extends ListedTable {
+export interface ManifestTable {
+  readonly number: number;
+  readonly name: string;
+  readonly level: number;
+  readonly sizeBytes: number;
   readonly smallestKey: Key;
+  /** The sequence number of the first entry. */
+  readonly smallestSequence: number;
   readonly largestKey: Key;
 }
 
@@ -33,16 +38,78 @@ const TAG = {
   previousWalNumber: 9,
 } as const;
 
-/** Applies the edits up to the first torn or damaged one. Returns undefined if they do not describe a database. */
-export function parseManifest(file: Uint8Array): Manifest | undefined {
-  const tables = new Map<number, ManifestTable>();
-  let walNumber: number | undefined;
-  let intactBytes = 0;
-  for (const { bytes, end } of intactRecords(file)) {
-    walNumber = applyEdit(new Cursor(bytes, 0, bytes.length), tables) ?? walNumber;
-    intactBytes = end;
-  }
+/** Returns the name of the MANIFEST that the file CURRENT names, if any. */
+export function manifestNameIn(current: Uint8Array): string | undefined {
+  return /^(MANIFEST-\d+)\n$/.exec(Buffer.from(current).toString('latin1'))?.[1];
+}
+
+/**
+ * Applies the edits up to the first torn or damaged one. Returns undefined if they do not describe a database. With `known`,
+ * `bytes` begin at the file offset `offset`, and only later edits are applied. The result is `known` if there are none.
+ */
+export function parseManifest(bytes: Uint8Array, known?: Manifest, offset = 0): Manifest | undefined {
+  const edits = [...intactRecords(bytes, (known?.intactBytes ?? 0) - offset)];
+  if (edits.length === 0) return known;
+  const tables = new Map(known?.tables.map((table) => [table.number, table]));
+  let walNumber = known?.walNumber;
+  for (const edit of edits) walNumber = applyEdit(new Cursor(edit.bytes, 0, edit.bytes.length), tables) ?? walNumber;
+  const intactBytes = offset + edits.at(-1)!.end;
   return walNumber === undefined ? undefined : { tables: [...tables.values()], walNumber, intactBytes };
+}
+
+/** Returns the newest level first, each in key order. The tables of level 0 overlap, so each becomes a level of its own. */
+export function levelsOf(tables: readonly ManifestTable[]): readonly (readonly ManifestTable[])[] {
+  const levels: ManifestTable[][] = [];
+  for (const table of tables.toSorted(compareTables)) {
+    const last = levels.at(-1);
+    if (table.level > 0 && last?.[0]?.level === table.level) last.push(table);
+    else levels.push([table]);
+  }
+  return levels;
+}
+
+function compareTables(a: ManifestTable, b: ManifestTable): number {
+  if (a.level !== b.level) return a.level - b.level;
+  if (a.level === 0) return b.number - a.number;
+  // Tables that begin with the same key hold versions of it. LevelDB puts the newer one first.
+  return a.smallestKey === b.smallestKey
+    ? b.smallestSequence - a.smallestSequence
+    : a.smallestKey < b.smallestKey
+      ? -1
+      : 1;
+}
+
+/** Reads the edits that an open LevelDB appends. */
+export class ManifestFollower {
+  readonly #disk: Pick<Disk, 'open' | 'readFile'>;
+  readonly #directory: string;
+  #name: string | undefined;
+  #known: Manifest | undefined;
+
+  constructor(disk: Pick<Disk, 'open' | 'readFile'>, directory: string) {
+    this.#disk = disk;
+    this.#directory = directory;
+  }
+
+  /** Returns the same object until there is a new edit. Rejects with DiskError. */
+  async read(): Promise<Manifest> {
+    const name = manifestNameIn((await this.#disk.readFile(`${this.#directory}/CURRENT`)) ?? new Uint8Array(0));
+    if (name === undefined) throw new DiskError('EIO', `${this.#directory}/CURRENT does not name a MANIFEST`);
+    const known = name === this.#name ? this.#known : undefined;
+    const offset = BLOCK_BYTES * Math.floor((known?.intactBytes ?? 0) / BLOCK_BYTES);
+    const file = await this.#disk.open(`${this.#directory}/${name}`, { create: false, isReadOnly: true });
+    try {
+      const sizeBytes = await file.size();
+      if (known !== undefined && sizeBytes <= known.intactBytes) return known;
+      const manifest = parseManifest(await file.read(offset, sizeBytes - offset), known, offset);
+      if (manifest === undefined) throw new DiskError('EIO', `${file.path} cannot be read`);
+      this.#name = name;
+      this.#known = manifest;
+      return manifest;
+    } finally {
+      await file.close();
+    }
+  }
 }
 
 /** Returns the edit's WAL number, if it has one. An edit lists its deleted tables before its new ones. */
@@ -57,15 +124,23 @@ function applyEdit(edit: Cursor, tables: Map<number, ManifestTable>): number | u
     else if (tag === TAG.compactPointer) edit.skip(edit.varint());
     else if (tag === TAG.deletedTable) tables.delete(edit.varint());
     else if (tag === TAG.newTable) {
-      const number = edit.varint();
-      const sizeBytes = edit.varint();
-      const smallestKey = userKey(edit);
-      tables.set(number, { number, name: tableName(number), sizeBytes, smallestKey, largestKey: userKey(edit) });
+      const table = newTable(edit, first);
+      tables.set(table.number, table);
     }
   }
   return walNumber;
 }
 
-function userKey(edit: Cursor): Key {
-  return keyFromBytes(edit.take(edit.varint()).subarray(0, -KEY_SUFFIX_BYTES));
+function newTable(edit: Cursor, level: number): ManifestTable {
+  const [number, sizeBytes] = [edit.varint(), edit.varint()];
+  const [smallest, largest] = [edit.take(edit.varint()), edit.take(edit.varint())];
+  return {
+    number,
+    name: `${String(number).padStart(6, '0')}.ldb`,
+    level,
+    sizeBytes,
+    smallestKey: keyFromBytes(smallest.subarray(0, -KEY_SUFFIX_BYTES)),
+    smallestSequence: Number(viewOf(smallest).getBigUint64(smallest.length - KEY_SUFFIX_BYTES, true) >> 8n),
+    largestKey: keyFromBytes(largest.subarray(0, -KEY_SUFFIX_BYTES)),
+  };
 }

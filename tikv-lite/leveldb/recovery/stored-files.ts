@@ -9,8 +9,8 @@
  */
 
 import { type Disk, DiskError } from '../../../base/index.ts';
-import { damageMessage, findDamage, requireNoDamage } from '../checksums/damage-marker.ts';
-import { type Manifest, parseManifest } from './manifest.ts';
+import { damagedFile, requireNoDamage, requireSoundTable } from '../checksums/damage-marker.ts';
+import { type Manifest, manifestNameIn, parseManifest } from './manifest.ts';
 
 export interface StoredFiles extends Manifest {
   readonly manifestPath: string;
@@ -33,8 +33,7 @@ export type ReadOnlyDisk = Pick<Disk, 'list' | 'open' | 'readFile'>;
  */
 export async function verifyStoredFiles(disk: ReadOnlyDisk, directory: string): Promise<StoredFiles | undefined> {
   const names = await namesIn(disk, directory);
-  const damaged = (name: string, problem: string): DiskError =>
-    new DiskError('EIO', damageMessage(directory, name, problem));
+  const damaged = (name: string, problem: string): DiskError => damagedFile(directory, name, problem);
   await requireNoDamage(disk, directory);
   const found = await readManifest(disk, directory);
   if ('problem' in found) {
@@ -69,8 +68,7 @@ async function verifyNewestTables(disk: ReadOnlyDisk, directory: string, { table
   let bytes = 0;
   for (const { name, sizeBytes } of tables.toSorted((a, b) => b.number - a.number)) {
     if (bytes >= MAX_VERIFIED_BYTES) break;
-    const problem = findDamage((await disk.readFile(`${directory}/${name}`)) ?? new Uint8Array(0));
-    if (problem !== undefined) throw new DiskError('EIO', damageMessage(directory, name, problem));
+    await requireSoundTable(disk, directory, name);
     verified.push(name);
     bytes += sizeBytes;
   }
@@ -84,7 +82,7 @@ type FoundManifest =
 async function readManifest(disk: ReadOnlyDisk, directory: string): Promise<FoundManifest> {
   const current = await disk.readFile(`${directory}/CURRENT`);
   if (current === undefined) return { name: 'CURRENT', problem: 'the file is missing' };
-  const name = /^(MANIFEST-\d+)\n$/.exec(Buffer.from(current).toString('latin1'))?.[1];
+  const name = manifestNameIn(current);
   if (name === undefined) return { name: 'CURRENT', problem: 'it does not name a MANIFEST' };
   const file = await disk.readFile(`${directory}/${name}`);
   if (file === undefined) return { name: 'CURRENT', problem: `it names ${name}, which is missing` };

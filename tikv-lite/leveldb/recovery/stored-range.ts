@@ -3,23 +3,16 @@
  * directory, which a store must not do before it knows that the engine and the Raft log belong together.
  */
 
-import { DiskError, type DiskFile, type Key, keyFromBytes } from '../../../base/index.ts';
-import { damageMessage } from '../checksums/damage-marker.ts';
-import {
-  type Block,
-  blockOf,
-  Cursor,
-  entriesEnd,
-  entriesOf,
-  FOOTER_BYTES,
-  footerOf,
-  KEY_SUFFIX_BYTES,
-  problemOf,
-  TRAILER_BYTES,
-  verifiedContents,
-} from '../sstable/sstable.ts';
+import { type Key, keyFromBytes, type Timers } from '../../../base/index.ts';
+import { damagedFile } from '../checksums/damage-marker.ts';
+import { BlockCache } from '../read/block-cache.ts';
+import { Table } from '../read/table.ts';
+import { Version } from '../read/version.ts';
+import { View } from '../read/view.ts';
+import { ReadLatency } from '../read-latency.ts';
+import { Cursor, DamagedTableError } from '../sstable/sstable.ts';
 import { intactRecords } from './log-records.ts';
-import type { ManifestTable } from './manifest.ts';
+import { levelsOf } from './manifest.ts';
 import type { ReadOnlyDisk, StoredFiles } from './stored-files.ts';
 
 export interface StoredRange {
@@ -34,75 +27,40 @@ interface Bounds {
   readonly end: Key;
 }
 
-interface Version {
-  readonly sequence: number;
-  /** Undefined for a deletion. */
-  readonly value: Uint8Array | undefined;
-}
-
 const PUT = 1;
 /** A write batch begins with the sequence number of its first write and the number of writes. */
 const BATCH_HEADER_BYTES = 12;
 
 /** Rejects with DiskError EIO if an SSTable that holds a part of the range is damaged. */
 export async function readStoredRange(
-  disk: ReadOnlyDisk,
+  { disk, timers }: { readonly disk: ReadOnlyDisk; readonly timers: Timers },
   directory: string,
   { tables, walNames }: StoredFiles,
   range: Bounds,
 ): Promise<StoredRange> {
-  const versions = new Map<Key, Version>();
-  for (const table of tables) {
-    if (table.largestKey < range.start || table.smallestKey >= range.end) continue;
-    const file = await disk.open(`${directory}/${table.name}`, { create: false, isReadOnly: true });
-    try {
-      await readTable(file, table, range, versions);
-    } catch (error) {
-      throw new DiskError('EIO', damageMessage(directory, table.name, problemOf(error)));
-    } finally {
-      await file.close();
-    }
-  }
+  const context = { cache: new BlockCache(0), latency: new ReadLatency(), timers };
+  const overlapping = tables.filter((table) => table.largestKey >= range.start && table.smallestKey < range.end);
+  const opened = new Map<string, Table>();
   const flushed = new Map<Key, Uint8Array>();
-  for (const [key, { value }] of versions) if (value !== undefined) flushed.set(key, value);
+  try {
+    for (const table of overlapping) {
+      const file = await disk.open(`${directory}/${table.name}`, { create: false, isReadOnly: true });
+      opened.set(table.name, await Table.open(file, table, context));
+    }
+    const levels = levelsOf(overlapping).map((level) => level.map(({ name }) => opened.get(name)!));
+    const view = new View(context, [], new Version(levels, () => {}));
+    for (const { key, value } of await view.scan(range, Number.MAX_SAFE_INTEGER, false)) flushed.set(key, value);
+  } catch (error) {
+    throw error instanceof DamagedTableError ? damagedFile(directory, error.table, error.message) : error;
+  } finally {
+    for (const table of opened.values()) await table.close();
+  }
   const written = new Map(flushed);
   for (const name of walNames) {
     const wal = (await disk.readFile(`${directory}/${name}`)) ?? new Uint8Array(0);
     for (const { bytes } of intactRecords(wal)) replayBatch(bytes, range, written);
   }
   return { flushed, written };
-}
-
-async function readTable(
-  file: DiskFile,
-  { sizeBytes }: ManifestTable,
-  range: Bounds,
-  versions: Map<Key, Version>,
-): Promise<void> {
-  const contentsOf = async (block: Block): Promise<Uint8Array> =>
-    verifiedContents(await file.read(block.start, block.end + TRAILER_BYTES - block.start), block);
-  const { index } = footerOf(await file.read(sizeBytes - FOOTER_BYTES, FOOTER_BYTES), sizeBytes);
-  for (const { keyPart, value } of entriesOf(await contentsOf(index))) {
-    // No key of the block is greater than its index key.
-    const bound = keyFromBytes(keyPart.subarray(0, -KEY_SUFFIX_BYTES));
-    if (bound >= range.start) readBlock(await contentsOf(blockOf(value)), range, versions);
-    if (bound >= range.end) return;
-  }
-}
-
-function readBlock(block: Uint8Array, { start, end }: Bounds, versions: Map<Key, Version>): void {
-  const cursor = new Cursor(block, 0, entriesEnd(block));
-  let internalKey = Buffer.alloc(0);
-  while (cursor.at < cursor.end) {
-    const [sharedBytes, ownBytes, valueBytes] = [cursor.varint(), cursor.varint(), cursor.varint()];
-    internalKey = Buffer.concat([internalKey.subarray(0, sharedBytes), cursor.take(ownBytes)]);
-    const value = cursor.take(valueBytes);
-    const suffixAt = internalKey.length - KEY_SUFFIX_BYTES;
-    const key = keyFromBytes(internalKey.subarray(0, suffixAt));
-    const sequence = Number(internalKey.readBigUInt64LE(suffixAt) >> 8n);
-    if (key < start || key >= end || sequence < (versions.get(key)?.sequence ?? 0)) continue;
-    versions.set(key, { sequence, value: internalKey[suffixAt] === PUT ? Uint8Array.from(value) : undefined });
-  }
 }
 
 function replayBatch(batch: Uint8Array, { start, end }: Bounds, pairs: Map<Key, Uint8Array>): void {

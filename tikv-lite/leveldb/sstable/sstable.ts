@@ -16,8 +16,6 @@ export const TRAILER_BYTES = 5;
 export const KEY_SUFFIX_BYTES = 8;
 const MAGIC = Buffer.from('57fb808b247547db', 'hex');
 const SNAPPY = 1;
-/** The number of bytes verified between two yields. */
-const SLICE_BYTES = 1 << 20;
 
 /** File offsets; `end` excludes the trailer. */
 export interface Block {
@@ -38,33 +36,8 @@ export class DamagedTableError extends RangeError {
 /** Describes the damage that made parsing a table fail. Rethrows any other error. */
 export function problemOf(error: unknown): string {
   if (error instanceof DamagedTableError) return error.message;
-  if (error instanceof RangeError) return 'its index cannot be read';
+  if (error instanceof RangeError) return `it cannot be parsed (${error.message})`;
   throw error;
-}
-
-/** Verifies every block, yielding after each megabyte. Returns a description of the first corruption, or undefined. */
-export function* damageOf(table: Uint8Array): Generator<void, string | undefined> {
-  try {
-    let lookedAt = 0;
-    for (const block of blocksOf(table)) {
-      verifyBlock(table, 0, block);
-      lookedAt += block.end - block.start;
-      if (lookedAt < SLICE_BYTES) continue;
-      lookedAt = 0;
-      yield;
-    }
-    return undefined;
-  } catch (error) {
-    return problemOf(error);
-  }
-}
-
-/** Yields the data blocks and the index and meta blocks. */
-function* blocksOf(table: Uint8Array): Generator<Block> {
-  for (const block of Object.values(footerOf(table, table.length))) {
-    yield block;
-    for (const { value } of entriesOf(verifiedContents(table.subarray(block.start), block))) yield blockOf(value);
-  }
 }
 
 /** `tail` is the end of a table of `tableBytes` bytes. */
@@ -77,11 +50,6 @@ export function footerOf(tail: Uint8Array, tableBytes: number): { readonly metaI
   return { metaIndex, index };
 }
 
-/** Decodes a block handle, the value of an index entry. */
-export function blockOf(handle: Uint8Array): Block {
-  return new Cursor(handle, 0, handle.length).block();
-}
-
 /** `bytes` are those of the file from `offset` on. Throws DamagedTableError. */
 export function verifyBlock(bytes: Uint8Array, offset: number, { start, end }: Block): void {
   const checksumAt = end + 1 - offset;
@@ -92,8 +60,8 @@ export function verifyBlock(bytes: Uint8Array, offset: number, { start, end }: B
 }
 
 /**
- * Verifies and uncompresses a block. `bytes` are those of the file from `offset` on. With `allocate`, the result is always at the
- * start of the memory that it returns.
+ * Verifies and uncompresses a block. `bytes` are those of the file from `offset` on. `allocate` provides the memory for the
+ * result if the block is compressed.
  */
 export function verifiedContents(
   bytes: Uint8Array,
@@ -103,13 +71,9 @@ export function verifiedContents(
 ): Uint8Array {
   verifyBlock(bytes, offset, block);
   const stored = partOf(bytes, block.start - offset, block.end - offset);
-  const isCompressed = bytes[block.end - offset] === SNAPPY;
-  if (allocate === undefined) return isCompressed ? uncompress(stored) : stored;
-  const length = isCompressed ? uncompressedLength(stored) : stored.length;
-  const target = allocate(length);
-  if (isCompressed) uncompress(stored, target);
-  else target.set(stored);
-  return partOf(target, 0, length);
+  if (bytes[block.end - offset] !== SNAPPY) return stored;
+  const length = uncompressedLength(stored);
+  return partOf(uncompress(stored, allocate?.(length)), 0, length);
 }
 
 /** Returns where the entries of a block end and its restart points begin. */
@@ -118,17 +82,6 @@ export function entriesEnd(block: Uint8Array): number {
   const restarts = (block[at]! | (block[at + 1]! << 8) | (block[at + 2]! << 16) | (block[at + 3]! << 24)) >>> 0;
   if (at < 4 * restarts) throw new RangeError('corrupt SSTable block: invalid number of restart points');
   return at - 4 * restarts;
-}
-
-/** `keyPart` omits the prefix shared with the previous key. It is the whole key in the first entry, and throughout an index block. */
-export function* entriesOf(block: Uint8Array): Generator<{ readonly keyPart: Uint8Array; readonly value: Uint8Array }> {
-  const cursor = new Cursor(block, 0, entriesEnd(block));
-  while (cursor.at < cursor.end) {
-    cursor.varint();
-    const keyLength = cursor.varint();
-    const valueLength = cursor.varint();
-    yield { keyPart: cursor.take(keyLength), value: cursor.take(valueLength) };
-  }
 }
 
 /** Reads varints and byte strings sequentially. Throws RangeError at the end of the input. */

@@ -1,36 +1,38 @@
-/** The index block of an SSTable, which maps keys to data blocks. Direct scans and checksum verification both find blocks through it. */
+/** The index block of an SSTable, which maps keys to data blocks. */
 
-import { partitionPoint } from '../../../base/index.ts';
 import { type Block, Cursor, entriesEnd, KEY_SUFFIX_BYTES, TRAILER_BYTES } from './sstable.ts';
 
 export class TableIndex {
   /** The file offset of each block, and finally the offset after the last one. */
   readonly #offsets: Float64Array;
-  /** For each group of `#stride` blocks, an upper bound of its keys that is also a lower bound of the next group's keys. */
+  /**
+   * Between every two blocks, a key that is at least the last key of the first. It is smaller than the first key of the
+   * second, unless that is an older version of the same key. The table's common prefix is left out.
+   */
   readonly #separators: Uint8Array;
   readonly #separatorOffsets: Uint32Array;
-  readonly #stride: number;
+  readonly #prefixLength: number;
 
-  /** `contents` is the verified index block. Only every `stride`-th key is kept, so lookups name up to that many blocks. */
-  constructor(contents: Uint8Array, stride = 1) {
+  /** `contents` is the verified index block. All keys of the table share their first `prefixLength` bytes. */
+  constructor(contents: Uint8Array, prefixLength: number) {
     const offsets = [0];
     const separators = new Uint8Array(contents.length);
     const separatorOffsets = [0];
+    let filled = 0;
     for (const cursor = new Cursor(contents, 0, entriesEnd(contents)); cursor.at < cursor.end; ) {
       if (cursor.varint() !== 0) throw new RangeError('corrupt SSTable index: keys share a prefix');
       const keyLength = cursor.varint();
       cursor.varint();
       const keyStart = cursor.skip(keyLength);
-      const blocks = offsets.push(cursor.block().end + TRAILER_BYTES) - 1;
-      if (blocks % stride !== 0 && cursor.at < cursor.end) continue;
-      let to = separatorOffsets.at(-1)!;
-      for (let i = 0; i < keyLength - KEY_SUFFIX_BYTES; i++) separators[to++] = contents[keyStart + i]!;
-      separatorOffsets.push(to);
+      offsets.push(cursor.block().end + TRAILER_BYTES);
+      if (cursor.at === cursor.end) break;
+      for (let i = prefixLength; i < keyLength - KEY_SUFFIX_BYTES; i++) separators[filled++] = contents[keyStart + i]!;
+      separatorOffsets.push(filled);
     }
     this.#offsets = Float64Array.from(offsets);
-    this.#separators = separators.slice(0, separatorOffsets.at(-1));
+    this.#separators = separators.slice(0, filled);
     this.#separatorOffsets = Uint32Array.from(separatorOffsets);
-    this.#stride = stride;
+    this.#prefixLength = prefixLength;
   }
 
   get blocks(): number {
@@ -49,35 +51,27 @@ export class TableIndex {
     return this.#offsets[block]!;
   }
 
-  /** Returns the first block that may hold `key` or a greater key; `blocks` if there is none. */
-  firstBlockOf(key: Uint8Array): number {
-    return Math.min(this.blocks, this.#groupOf(key) * this.#stride);
+  /** Returns the block in which a key belongs. The key must lie between the table's smallest and largest key. */
+  blockOf(key: DataView, start: number, end: number): number {
+    let [low, high] = [0, this.blocks - 1];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (this.compareSeparator(middle, key, start, end) < 0) low = middle + 1;
+      else high = middle;
+    }
+    return low;
   }
 
-  /** Returns the block after the last one that may hold `key`. `from` is a block at or before `firstBlockOf(key)`. */
-  endBlockOf(key: Uint8Array, from = this.firstBlockOf(key)): number {
-    const groups = this.#separatorOffsets.length - 1;
-    let group = Math.floor(from / this.#stride);
-    // Older versions of the key may continue in the next block.
-    while (group < groups && this.#compare(group, key) <= 0) group++;
-    return Math.min(this.blocks, (group + 1) * this.#stride);
+  /** Compares the separator after `block` with a key of the table. */
+  compareSeparator(block: number, key: DataView, start: number, end: number): number {
+    const separators = this.#separators;
+    const separatorEnd = this.#separatorOffsets[block + 1]!;
+    let at = this.#separatorOffsets[block]!;
+    let keyAt = start + this.#prefixLength;
+    for (; at < separatorEnd && keyAt < end; at++, keyAt++) {
+      const difference = separators[at]! - key.getUint8(keyAt);
+      if (difference !== 0) return difference;
+    }
+    return separatorEnd - at - (end - keyAt);
   }
-
-  #groupOf(key: Uint8Array): number {
-    return partitionPoint(0, this.#separatorOffsets.length - 1, (at) => this.#compare(at, key) < 0);
-  }
-
-  #compare(group: number, key: Uint8Array): number {
-    return compareWithKey(this.#separators, this.#separatorOffsets[group]!, this.#separatorOffsets[group + 1]!, key);
-  }
-}
-
-/** Compares `bytes` from `start` to `end` with `key`. Keys are short, so a loop is faster than a native call. */
-export function compareWithKey(bytes: Uint8Array, start: number, end: number, key: Uint8Array): number {
-  const shared = Math.min(end - start, key.length);
-  for (let i = 0; i < shared; i++) {
-    const difference = bytes[start + i]! - key[i]!;
-    if (difference !== 0) return difference;
-  }
-  return end - start - key.length;
 }

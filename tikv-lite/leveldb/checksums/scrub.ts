@@ -1,0 +1,62 @@
+/**
+ * Verifies the checksums of whole SSTables, so that damage is also found in blocks that are never read. All tables are
+ * verified once a day, one at a time. `recovery/stored-files.ts` verifies the first ones at startup.
+ */
+
+import type { TimerHandle, Timers } from '../../../base/index.ts';
+import type { LiveTables } from '../read/live-tables.ts';
+
+/** The pause between two tables, each of which takes about 20 ms. */
+const BETWEEN_TABLES_MS = 1_000;
+const BETWEEN_ROUNDS_MS = 24 * 3600 * 1000;
+
+export class Scrub {
+  readonly #tables: LiveTables;
+  readonly #timers: Timers;
+  readonly #onFailure: (error: unknown) => void;
+  /** The tables that were verified in this round. */
+  readonly #verified = new Set<string>();
+  #next: TimerHandle | undefined;
+  #step: Promise<void> = Promise.resolve();
+  #isClosed = false;
+
+  constructor(tables: LiveTables, timers: Timers, onFailure: (error: unknown) => void) {
+    this.#tables = tables;
+    this.#timers = timers;
+    this.#onFailure = onFailure;
+  }
+
+  /** Starts the first round, which skips the tables that were verified at startup. */
+  start(verified: readonly string[]): void {
+    for (const name of verified) this.#verified.add(name);
+    this.#later(BETWEEN_TABLES_MS);
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#next?.cancel();
+    await this.#step;
+  }
+
+  #later(delayMs: number): void {
+    if (this.#isClosed) return;
+    this.#next = this.#timers.after(delayMs, () => {
+      this.#step = this.#verifyNext();
+    });
+  }
+
+  async #verifyNext(): Promise<void> {
+    const version = this.#tables.current;
+    const table = version.levels.flat().find(({ name }) => !this.#verified.has(name));
+    if (table === undefined) {
+      this.#verified.clear();
+      this.#later(BETWEEN_ROUNDS_MS);
+      return;
+    }
+    this.#verified.add(table.name);
+    version.hold();
+    await table.verify().catch(this.#onFailure);
+    version.release();
+    this.#later(BETWEEN_TABLES_MS);
+  }
+}

@@ -1,0 +1,65 @@
+/** Opens LevelDB, and translates its errors. */
+
+import type { ClassicLevel } from 'classic-level';
+import { DiskError, loadInstalled } from '../../base/index.ts';
+
+export type Database = ClassicLevel<Buffer, Buffer>;
+
+export interface DatabaseOptions {
+  readonly directory: string;
+  readonly isNew: boolean;
+  readonly writeBufferBytes: number;
+}
+
+const MAX_FILE_BYTES = 16 << 20;
+/** LevelDB reads tables only to compact them, so it needs no block cache, and few open files. */
+const MAX_OPEN_FILES = 74;
+
+export function toDiskError(error: unknown, directory: string): DiskError {
+  if (error instanceof DiskError) return error;
+  // `instanceof Error` would be false for the native module's errors inside Jest's VM context.
+  const cause = (error as Error | undefined)?.cause ?? error;
+  const { message = String(cause), code } = (cause ?? {}) as Partial<NodeJS.ErrnoException>;
+  if (code === 'LEVEL_LOCKED') return new DiskError('ELOCKED', `${directory} is in use by another process: ${message}`);
+  const isFull = /no space left|quota exceeded|file too large/i.test(message);
+  return new DiskError(isFull ? 'ENOSPC' : 'EIO', message.includes(directory) ? message : `${directory}: ${message}`);
+}
+
+/** Returns whether LevelDB has refused to open its files. It has then held its lock, so no other process is using them. */
+export function isCorruption(error: unknown): boolean {
+  return error instanceof DiskError && error.message.includes('Corruption: ');
+}
+
+/** Loads the native module lazily, because in-memory stores do not need it. */
+async function loadLevel(): Promise<typeof import('classic-level')> {
+  try {
+    return await import('classic-level');
+  } catch (cause) {
+    // An application's bundler may have copied the module without its binary, or jsdom may lack a global that it needs.
+    const installed = loadInstalled<typeof import('classic-level')>('classic-level');
+    if (installed !== undefined) return installed;
+    const remedy =
+      'Install shoal with its optional dependencies, and keep it installed next to a bundle that contains it';
+    throw new Error(`a data directory needs the native package classic-level, which failed to load. ${remedy}.`, {
+      cause,
+    });
+  }
+}
+
+/** Rejects with DiskError. Opening moves the contents of the write-ahead log into SSTables, and starts a new MANIFEST. */
+export async function openDatabase({ directory, isNew, writeBufferBytes }: DatabaseOptions): Promise<Database> {
+  const { ClassicLevel } = await loadLevel();
+  const database: Database = new ClassicLevel(directory, { keyEncoding: 'buffer', valueEncoding: 'buffer' });
+  try {
+    await database.open({
+      createIfMissing: isNew,
+      cacheSize: 0,
+      maxOpenFiles: MAX_OPEN_FILES,
+      writeBufferSize: writeBufferBytes,
+      maxFileSize: MAX_FILE_BYTES,
+    });
+  } catch (error) {
+    throw toDiskError(error, directory);
+  }
+  return database;
+}

@@ -1,0 +1,250 @@
+/** The read side of the engine: its memtables and SSTables, the reads that are under way, and damage that they find. */
+
+import {
+  assertOpen,
+  type Clock,
+  type Disk,
+  DiskError,
+  isPromise,
+  type Key,
+  type KeyRange,
+  type KvPair,
+  type Timers,
+  type ValueOrPromise,
+} from '../../base/index.ts';
+import { forgetSpareMemory } from '../kv/buffer-pool.ts';
+import type { KvSnapshot } from '../kv/kv-engine.ts';
+import type { PackedPage } from '../kv/packed-pairs.ts';
+import { DamageMarker, damagedFile, type MarkerDisk } from './checksums/damage-marker.ts';
+import { Scrub } from './checksums/scrub.ts';
+import { Memtable } from './memtable.ts';
+import { LiveTables } from './read/live-tables.ts';
+import type { Version } from './read/version.ts';
+import { View, type ViewContext } from './read/view.ts';
+import { ReadLatency } from './read-latency.ts';
+import { DamagedTableError } from './sstable/sstable.ts';
+
+export interface LevelReaderOptions {
+  readonly directory: string;
+  readonly timers: Timers;
+  readonly disk: Pick<Disk, 'open'> & MarkerDisk;
+  /** Without a clock, slow reads are not detected. */
+  readonly clock?: Pick<Clock, 'monotonicMs'>;
+  /** The memory for cached blocks and for the indexes and Bloom filters of the SSTables. Default 64 MB. */
+  readonly blockCacheBytes?: number;
+  readonly onWarning?: (message: string) => void;
+}
+
+export interface ReaderEvents {
+  /** Called for the first damage that is found. */
+  damaged(error: DiskError): void;
+  /** Called after memtables were dropped, because the SSTables have their writes. */
+  memtablesDropped(): void;
+}
+
+/** The memory that the engine uses now. LevelDB's own memtables take about `memtableBytes` again. */
+export interface EngineMemory {
+  readonly blockCacheBytes: number;
+  readonly indexBytes: number;
+  readonly memtableBytes: number;
+}
+
+const BLOCK_CACHE_BYTES = 64 << 20;
+
+export class LevelReader {
+  readonly #options: LevelReaderOptions;
+  readonly #events: ReaderEvents;
+  readonly #context: ViewContext;
+  readonly #tables: LiveTables;
+  readonly #marker: DamageMarker;
+  readonly #scrub: Scrub;
+  #view: View;
+  /** For a frozen memtable whose writes have all reached LevelDB, the newest WAL file that may have some. */
+  readonly #lastWalNumbers = new WeakMap<Memtable, number>();
+  readonly #running = new Set<Promise<unknown>>();
+  #damage: DiskError | undefined;
+  #lastWarning: string | undefined;
+  #isClosed = false;
+
+  constructor(options: LevelReaderOptions, events: ReaderEvents) {
+    const { directory, disk, timers, blockCacheBytes: cacheBytes = BLOCK_CACHE_BYTES } = options;
+    const latency = new ReadLatency(options.clock);
+    const onFailure = (error: unknown): void => this.#failedInBackground(error);
+    const onVersion = (version: Version, walNumber: number): void => this.#install(version, walNumber);
+    this.#options = options;
+    this.#events = events;
+    this.#context = { latency, timers };
+    this.#tables = new LiveTables({ directory, disk, timers, latency, cacheBytes, onVersion, onFailure });
+    this.#marker = new DamageMarker(disk, directory);
+    this.#scrub = new Scrub(this.#tables, timers, onFailure);
+    this.#view = new View(this.#context, [new Memtable()], this.#tables.current);
+  }
+
+  /** Removes the record of earlier damage. Rejects with DiskError EIO unless that damage has been repaired. */
+  requireRepaired(): Promise<void> {
+    return this.#marker.clear();
+  }
+
+  /** Opens the SSTables that the MANIFEST lists. Rejects with DiskError. */
+  async openTables(): Promise<void> {
+    try {
+      await this.#tables.refresh();
+    } catch (error) {
+      throw this.#explain(error);
+    }
+  }
+
+  /** `verified` names the tables that the first scrub may skip. */
+  start(verified: readonly string[]): void {
+    this.#tables.watch();
+    this.#scrub.start(verified);
+  }
+
+  /** Moves to the tables of a flush or a compaction. Rejects only if it finds damage, and otherwise retries by itself. */
+  async refresh(): Promise<void> {
+    this.#tables.watch();
+    await this.#tables.refresh().catch((error: unknown) => this.#failedInBackground(error));
+    if (this.#damage !== undefined) throw this.#damage;
+  }
+
+  /** The memtable that receives writes, and then the frozen ones. */
+  get memtables(): readonly Memtable[] {
+    return this.#view.memtables;
+  }
+
+  get memtableBytes(): number {
+    return this.memtables.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  }
+
+  get memory(): EngineMemory {
+    const { cache, metadataBytes } = this.#tables;
+    return { blockCacheBytes: cache.sizeBytes, indexBytes: metadataBytes, memtableBytes: this.memtableBytes };
+  }
+
+  /** Starts a new memtable, and returns all others. */
+  freeze(): readonly Memtable[] {
+    const { memtables, version } = this.#view;
+    if (memtables[0]!.count > 0) this.#view = new View(this.#context, [new Memtable(), ...memtables], version);
+    return this.memtables.slice(1);
+  }
+
+  /** The memtables are dropped once the SSTables have the contents of this WAL file and of all older ones. */
+  dropAfter(memtables: readonly Memtable[], walNumber: number): void {
+    for (const memtable of memtables)
+      if (!this.#lastWalNumbers.has(memtable)) this.#lastWalNumbers.set(memtable, walNumber);
+  }
+
+  get isSlow(): boolean {
+    return this.#context.latency.isSlow;
+  }
+
+  get(key: Key, view = this.#view): Uint8Array | undefined {
+    this.#requireUsable();
+    try {
+      return view.get(key);
+    } catch (error) {
+      throw this.#explain(error);
+    }
+  }
+
+  fetch(keys: readonly Key[]): ValueOrPromise<readonly (Uint8Array | undefined)[]> {
+    const values: (Uint8Array | undefined)[] = [];
+    while (values.length < keys.length && !this.isSlow) values.push(this.get(keys[values.length]!));
+    return values.length === keys.length ? values : this.#read(this.#view, (view) => view.fetch(keys, values));
+  }
+
+  scan(range: KeyRange, limit: number, reverse: boolean, from = this.#view): ValueOrPromise<readonly KvPair[]> {
+    return limit <= 0 ? [] : this.#read(from, (view) => view.scan(range, limit, reverse));
+  }
+
+  scanPacked(range: KeyRange, limit: number): ValueOrPromise<PackedPage> {
+    return this.#read(this.#view, (view) => view.scanPacked(range, limit));
+  }
+
+  snapshot(): KvSnapshot {
+    const view = this.#view.frozen();
+    let isHeld = true;
+    view.version.hold();
+    const held = (): View => {
+      assertOpen(isHeld, 'a read from a snapshot that was released');
+      return view;
+    };
+    return {
+      get: (key) => this.get(key, held()),
+      scan: (range, limit, reverse) => this.scan(range, limit, reverse, held()),
+      release: () => {
+        if (isHeld) view.version.release();
+        isHeld = false;
+      },
+    };
+  }
+
+  approximateSizeBytes(range: KeyRange): number {
+    return this.#view.version.sizeOf(range);
+  }
+
+  /** Waits for the reads that are under way. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#scrub.close();
+    await Promise.allSettled(this.#running);
+    await this.#tables.close();
+    await this.#marker.untilWritten();
+    forgetSpareMemory();
+  }
+
+  #read<Result>(view: View, read: (view: View) => ValueOrPromise<Result>): ValueOrPromise<Result> {
+    this.#requireUsable();
+    let result: ValueOrPromise<Result>;
+    try {
+      result = read(view);
+    } catch (error) {
+      throw this.#explain(error);
+    }
+    if (!isPromise(result)) return result;
+    view.version.hold();
+    const running = result
+      .catch((error: unknown) => Promise.reject(this.#explain(error)))
+      .finally(() => {
+        view.version.release();
+        this.#running.delete(running);
+      });
+    this.#running.add(running);
+    return running;
+  }
+
+  #install(version: Version, walNumber: number): void {
+    const before = this.memtables;
+    const kept = before.filter((memtable) => (this.#lastWalNumbers.get(memtable) ?? walNumber) >= walNumber);
+    this.#view = new View(this.#context, kept, version);
+    this.#lastWarning = undefined;
+    if (kept.length < before.length) this.#events.memtablesDropped();
+  }
+
+  /** All reads fail once any damage was found, because a compaction may have spread it to sound tables. */
+  #requireUsable(): void {
+    if (this.#damage !== undefined) throw this.#damage;
+    assertOpen(!this.#isClosed, 'a read from a storage engine that is closed');
+  }
+
+  /** Returns what a read that has failed with `error` should throw. Damage is recorded and reported. */
+  #explain(error: unknown): unknown {
+    if (!(error instanceof DamagedTableError)) return error;
+    this.#marker.record(error, this.#options.onWarning);
+    if (this.#damage === undefined) {
+      this.#damage = damagedFile(this.#options.directory, error.table, error.message);
+      this.#events.damaged(this.#damage);
+    }
+    return this.#damage;
+  }
+
+  #failedInBackground(error: unknown): void {
+    if (this.#explain(error) === this.#damage) return;
+    if (!(error instanceof DiskError)) throw error;
+    const warning =
+      `failed to read the SSTables in ${this.#options.directory} (${error.message}); the store retries, and writes ` +
+      'wait once its memtables are full';
+    if (warning !== this.#lastWarning) this.#options.onWarning?.(warning);
+    this.#lastWarning = warning;
+  }
+}

@@ -1,0 +1,231 @@
+/**
+ * The recent writes, in key order. LevelDB has a memtable too, but it can only be read through LevelDB's iterator.
+ *
+ * Entries are only appended, and their numbers ascend. An entry links to the older entry of the same key, so the number
+ * of entries is all that a snapshot needs. Keys and values live in large buffers outside the JavaScript heap, which never
+ * change. The index is a B+ tree with two levels, whose leaves hold the number of each key's newest entry.
+ */
+
+import { type Key, readBinary, viewOf, writeBinary } from '../../base/index.ts';
+import { compareEntry, type Entries, type KeyPlace, LARGE_VALUE_BYTES, NO_VIEW, PLACES } from '../kv/entries.ts';
+import type { KeyOperation, WriteOperation } from '../kv/kv-engine.ts';
+import type { SortedBatch } from '../kv/sorted-batch.ts';
+
+export const NO_ENTRY = -1;
+
+const CHUNK_BYTES = 256 << 10;
+/** Padding after a chunk, for code that reads whole words. */
+const SPARE_BYTES = 4;
+const FIRST_ENTRIES = 1024;
+const LEAF_ENTRIES = 128;
+/** Each entry has three links: to its chunk, and to the older and the newer entry of its key. */
+const LINKS = 3;
+const [CHUNK, OLDER, NEWER] = [0, 1, 2];
+/** The places, the links and the slot in a leaf. */
+const ENTRY_BYTES = 4 * (PLACES + LINKS + 2);
+
+/** All chunks share one array of places. */
+interface Chunk extends Entries {
+  places: Int32Array;
+}
+
+export interface Leaf {
+  /** A lower bound of its keys, and an exclusive upper bound of the previous leaf's. */
+  readonly firstKey: Key;
+  readonly entries: Int32Array;
+  count: number;
+}
+
+/** A slot of a leaf, or the end of a leaf. It is valid until the next write. */
+export interface Position {
+  leaf: number;
+  slot: number;
+}
+
+export class Memtable {
+  readonly leaves: Leaf[] = [{ firstKey: '' as Key, entries: new Int32Array(LEAF_ENTRIES), count: 0 }];
+  readonly #chunks: Chunk[] = [];
+  #places = new Int32Array(PLACES * FIRST_ENTRIES);
+  #links = new Int32Array(LINKS * FIRST_ENTRIES);
+  #count = 0;
+  #sizeBytes = 0;
+  /** The chunk to which small entries are added, and the bytes that are used in it. */
+  #openChunk = -1;
+  #filled = CHUNK_BYTES;
+  /** For each column family, the position after its last write. Keys often arrive in ascending order. */
+  readonly #hints: Position[] = [];
+  readonly #added = { view: NO_VIEW, keyStart: 0, keyEnd: 0 };
+  readonly #found: Position = { leaf: 0, slot: 0 };
+
+  /** The number of entries, including superseded ones. */
+  get count(): number {
+    return this.#count;
+  }
+
+  get sizeBytes(): number {
+    return this.#sizeBytes;
+  }
+
+  add(operations: readonly WriteOperation[]): void {
+    for (const operation of operations) {
+      if (operation.kind === 'run') this.#addSorted(operation);
+      else this.#addCopy(operation);
+    }
+  }
+
+  /** Returns the key's newest entry among the first `visible` ones, or NO_ENTRY. `place` holds the bytes of `key`. */
+  find(key: Key, place: KeyPlace, visible: number): number {
+    const found = this.#found;
+    return this.seek(key, place, found)
+      ? this.visibleEntry(this.leaves[found.leaf]!.entries[found.slot]!, visible)
+      : NO_ENTRY;
+  }
+
+  /** Moves `position` behind all smaller keys. Returns whether the key itself is there. */
+  seek(key: Key, place: KeyPlace, position: Position): boolean {
+    const { leaves } = this;
+    let [low, high] = [1, leaves.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (leaves[middle]!.firstKey <= key) low = middle + 1;
+      else high = middle;
+    }
+    position.leaf = low - 1;
+    const { entries, count } = leaves[low - 1]!;
+    for (low = 0, high = count; low < high; ) {
+      const middle = (low + high) >>> 1;
+      const order = this.compare(entries[middle]!, place);
+      if (order === 0) {
+        position.slot = middle;
+        return true;
+      }
+      if (order < 0) low = middle + 1;
+      else high = middle;
+    }
+    position.slot = low;
+    return false;
+  }
+
+  /** Goes back from `newest` to the first entry of the same key that is among the first `visible` ones. */
+  visibleEntry(newest: number, visible: number): number {
+    let entry = newest;
+    while (entry >= visible) entry = this.#links[LINKS * entry + OLDER]!;
+    return entry;
+  }
+
+  /** Returns whether one of the first `count` entries replaces this one. */
+  isSuperseded(entry: number, count: number): boolean {
+    const newer = this.#links[LINKS * entry + NEWER]!;
+    return newer !== NO_ENTRY && newer < count;
+  }
+
+  chunkOf(entry: number): Entries {
+    return this.#chunks[this.#links[LINKS * entry + CHUNK]!]!;
+  }
+
+  keyOf(entry: number): Key {
+    const at = PLACES * entry;
+    return readBinary(this.chunkOf(entry).bytes, this.#places[at]!, this.#places[at + 1]!) as Key;
+  }
+
+  compare(entry: number, key: KeyPlace): number {
+    return compareEntry(this.chunkOf(entry), entry, key, 0);
+  }
+
+  #addCopy(operation: KeyOperation): void {
+    const { key } = operation;
+    const value = operation.kind === 'put' ? operation.value : undefined;
+    const length = key.length + (value?.length ?? 0);
+    const isLarge = length >= LARGE_VALUE_BYTES;
+    if (!isLarge && this.#filled + length > CHUNK_BYTES) {
+      this.#openChunk = this.#newChunk(CHUNK_BYTES);
+      this.#filled = 0;
+    }
+    const chunk = isLarge ? this.#newChunk(length) : this.#openChunk;
+    const keyStart = isLarge ? 0 : this.#filled;
+    if (!isLarge) this.#filled += length;
+    const { bytes } = this.#chunks[chunk]!;
+    const keyEnd = keyStart + writeBinary(bytes, keyStart, key);
+    if (value !== undefined) bytes.set(value, keyEnd);
+    this.#index(this.#append(chunk, keyStart, keyEnd, value === undefined ? -1 : keyEnd, keyStart + length), key);
+    this.#sizeBytes += length + ENTRY_BYTES;
+  }
+
+  /** The buffer of the batch becomes a chunk. */
+  #addSorted({ bytes, view, places, count }: SortedBatch): void {
+    const chunk = this.#chunks.push({ bytes, view, places: this.#places }) - 1;
+    for (let at = 0; at < places.length; at += PLACES)
+      this.#index(this.#append(chunk, places[at]!, places[at + 1]!, places[at + 2]!, places[at + 3]!), undefined);
+    this.#sizeBytes += view.byteLength + count * ENTRY_BYTES;
+  }
+
+  #newChunk(length: number): number {
+    const bytes = Buffer.allocUnsafeSlow(length + SPARE_BYTES);
+    return this.#chunks.push({ bytes, view: viewOf(bytes), places: this.#places }) - 1;
+  }
+
+  #append(chunk: number, keyStart: number, keyEnd: number, valueStart: number, valueEnd: number): number {
+    const entry = this.#count++;
+    if (LINKS * entry === this.#links.length) {
+      this.#places = doubled(this.#places);
+      this.#links = doubled(this.#links);
+      for (const each of this.#chunks) each.places = this.#places;
+    }
+    const [places, links] = [this.#places, this.#links];
+    places[PLACES * entry] = keyStart;
+    places[PLACES * entry + 1] = keyEnd;
+    places[PLACES * entry + 2] = valueStart;
+    places[PLACES * entry + 3] = valueEnd;
+    links[LINKS * entry + CHUNK] = chunk;
+    links[LINKS * entry + OLDER] = NO_ENTRY;
+    links[LINKS * entry + NEWER] = NO_ENTRY;
+    return entry;
+  }
+
+  #index(entry: number, key: Key | undefined): void {
+    const place = this.#added;
+    place.view = this.chunkOf(entry).view;
+    place.keyStart = this.#places[PLACES * entry]!;
+    place.keyEnd = this.#places[PLACES * entry + 1]!;
+    const position = (this.#hints[place.view.getUint8(place.keyStart)] ??= { leaf: 0, slot: 0 });
+    if (this.#belongsAt(position, place) || !this.seek(key ?? this.keyOf(entry), place, position)) {
+      this.#insert(position, entry);
+      return;
+    }
+    const { entries } = this.leaves[position.leaf]!;
+    const older = entries[position.slot]!;
+    this.#links[LINKS * entry + OLDER] = older;
+    this.#links[LINKS * older + NEWER] = entry;
+    entries[position.slot++] = entry;
+  }
+
+  /** Returns whether the key is new and belongs at a position that may be outdated. */
+  #belongsAt({ leaf, slot }: Position, key: KeyPlace): boolean {
+    const { entries, count } = this.leaves[leaf]!;
+    if (slot === 0 || slot > count) return false;
+    const next = slot < count ? entries[slot] : this.leaves[leaf + 1]?.entries[0];
+    return (next === undefined || this.compare(next, key) > 0) && this.compare(entries[slot - 1]!, key) < 0;
+  }
+
+  /** Leaves `position` behind the new entry. */
+  #insert(position: Position, entry: number): void {
+    const leaf = this.leaves[position.leaf]!;
+    const { entries } = leaf;
+    if (position.slot < leaf.count) entries.copyWithin(position.slot + 1, position.slot, leaf.count);
+    entries[position.slot++] = entry;
+    if (++leaf.count < LEAF_ENTRIES) return;
+    leaf.count = LEAF_ENTRIES / 2;
+    const upper = new Int32Array(LEAF_ENTRIES);
+    upper.set(entries.subarray(leaf.count));
+    this.leaves.splice(position.leaf + 1, 0, { firstKey: this.keyOf(upper[0]!), entries: upper, count: leaf.count });
+    if (position.slot <= leaf.count) return;
+    position.leaf++;
+    position.slot -= leaf.count;
+  }
+}
+
+function doubled(numbers: Int32Array): Int32Array<ArrayBuffer> {
+  const larger = new Int32Array(2 * numbers.length);
+  larger.set(numbers);
+  return larger;
+}

@@ -1,0 +1,158 @@
+/**
+ * A cursor over the SSTables of one level. It reads ahead by twice as many blocks each time, so a short scan reads little
+ * more than it needs, and a long one makes few system calls. Blocks are decoded only when the scan reaches them.
+ */
+
+import { partitionPoint } from '../../../base/index.ts';
+import { findEntry, findNext, type KeyPlace, PLACES } from '../../kv/entries.ts';
+import type { ReadLatency } from '../read-latency.ts';
+import type { Slab } from './block-cache.ts';
+import { Cursor, type PairSink, type ScanRequest } from './cursor.ts';
+import { releaseBlocks, type StoredBlocks, type Table } from './table.ts';
+import { firstTableFrom, type Level } from './version.ts';
+
+const MAX_READ_BYTES = 256 << 10;
+/** Larger reads go to the thread pool, which also lets other sessions run during a long scan. */
+const MAX_SYNCHRONOUS_BYTES = 48 << 10;
+
+export class LevelCursor extends Cursor {
+  readonly #level: Level;
+  readonly #latency: ReadLatency;
+  /** The tables that overlap the range, and the current one. */
+  readonly #firstTable: number;
+  readonly #lastTable: number;
+  #tableAt: number;
+  /** The blocks of the current table that overlap the range, and the current one. */
+  #firstBlock = 0;
+  #lastBlock = 0;
+  #block = 0;
+  /** The entries of the current block that are in the range, and the current one. */
+  #slab: Slab | undefined;
+  #firstEntry = 0;
+  #endEntry = 0;
+  #entry = 0;
+  #readAhead: StoredBlocks | undefined;
+  #readAheadBlocks = 1;
+
+  constructor(request: ScanRequest, age: number, level: Level, latency: ReadLatency) {
+    super(request, age);
+    const { start, end, step } = request;
+    this.#level = level;
+    this.#latency = latency;
+    this.#firstTable = firstTableFrom(level, start);
+    this.#lastTable =
+      partitionPoint(this.#firstTable, level.length, (at) => end === undefined || level[at]!.smallestKey < end) - 1;
+    this.#tableAt = step > 0 ? this.#firstTable : this.#lastTable;
+    this.#enterTable();
+  }
+
+  load(): Promise<void> | undefined {
+    while (this.state === 'unloaded') {
+      const table = this.#level[this.#tableAt]!;
+      const block = this.#block;
+      const slab = table.cached(block);
+      const ahead = this.#readAhead;
+      if (slab !== undefined) this.#enterBlock(table, slab);
+      else if (ahead !== undefined && block >= ahead.first && block < ahead.end)
+        this.#enterBlock(table, table.decode(ahead, block, this.request.isLarge));
+      else {
+        const reading = this.#read(table);
+        if (reading !== undefined) return reading;
+      }
+    }
+    return undefined;
+  }
+
+  next(): void {
+    this.#goTo(this.#entry + this.request.step);
+  }
+
+  take(sink: PairSink, other: KeyPlace | undefined, pairs: number): number {
+    const slab = this.#slab!;
+    const { step, shared } = this.request;
+    const from = this.#entry;
+    let to = step > 0 ? Math.min(this.#endEntry, from + pairs) : from + 1;
+    if (other !== undefined) to = findNext(slab, other, from, to, shared);
+    const takenBytes = slab.places[PLACES * to - 1]! - slab.places[PLACES * from]!;
+    sink.addEntries(slab, from, to);
+    this.#goTo(step > 0 ? to : from - 1);
+    return takenBytes;
+  }
+
+  override close(): void {
+    super.close();
+    this.#setSlab(undefined);
+    this.#setReadAhead(undefined);
+  }
+
+  #enterTable(): void {
+    this.#setReadAhead(undefined);
+    if (this.#tableAt < this.#firstTable || this.#tableAt > this.#lastTable) {
+      this.state = 'end';
+      return;
+    }
+    const table = this.#level[this.#tableAt]!;
+    const { start, startPlace, end, endPlace, step } = this.request;
+    this.#firstBlock = table.blockOf(start, startPlace);
+    this.#lastBlock =
+      end === undefined || endPlace === undefined ? table.index.blocks - 1 : table.blockOf(end, endPlace);
+    this.#block = step > 0 ? this.#firstBlock : this.#lastBlock;
+  }
+
+  #enterBlock(table: Table, slab: Slab): void {
+    const { startPlace, endPlace, step } = this.request;
+    const block = this.#block;
+    let first = table.firstEntry(block, slab);
+    let end = table.endEntry(block, slab);
+    // The previous table may end with a newer version of the first key.
+    if (block === 0 && this.#tableAt > 0 && this.#level[this.#tableAt - 1]!.largestKey === table.smallestKey) first++;
+    if (block === this.#firstBlock) first = findEntry(slab, startPlace, first, end);
+    if (block === this.#lastBlock && endPlace !== undefined) end = findEntry(slab, endPlace, first, end);
+    this.#setSlab(slab);
+    this.#firstEntry = first;
+    this.#endEntry = end;
+    this.#goTo(step > 0 ? first : end - 1);
+  }
+
+  #goTo(entry: number): void {
+    this.#entry = entry;
+    if (entry >= this.#firstEntry && entry < this.#endEntry) {
+      this.standAt(this.#slab!, entry);
+      return;
+    }
+    this.state = 'unloaded';
+    this.#block += this.request.step;
+    if (this.#block >= this.#firstBlock && this.#block <= this.#lastBlock) return;
+    this.#tableAt += this.request.step;
+    this.#enterTable();
+  }
+
+  /** Reads the current block, and the following ones that are in the range and not cached. */
+  #read(table: Table): Promise<void> | undefined {
+    const { index } = table;
+    const { step } = this.request;
+    let [first, end] = [this.#block, this.#block + 1];
+    for (let block = first + step; block >= this.#firstBlock && block <= this.#lastBlock; block += step) {
+      const [low, high] = step > 0 ? [first, block + 1] : [block, end];
+      if (high - low > this.#readAheadBlocks || index.offsetOf(high) - index.offsetOf(low) > MAX_READ_BYTES) break;
+      if (table.cached(block) !== undefined) break;
+      [first, end] = [low, high];
+    }
+    this.#readAheadBlocks = 2 * (end - first);
+    if (this.#latency.isSlow || index.offsetOf(end) - index.offsetOf(first) > MAX_SYNCHRONOUS_BYTES)
+      return table.read(first, end).then((blocks) => this.#setReadAhead(blocks));
+    this.#setReadAhead(table.readNow(first, end));
+    return undefined;
+  }
+
+  #setSlab(slab: Slab | undefined): void {
+    slab?.hold();
+    this.#slab?.release();
+    this.#slab = slab;
+  }
+
+  #setReadAhead(blocks: StoredBlocks | undefined): void {
+    if (this.#readAhead !== undefined) releaseBlocks(this.#readAhead);
+    this.#readAhead = blocks;
+  }
+}

@@ -1,0 +1,178 @@
+/**
+ * Follows LevelDB's MANIFEST, and keeps its SSTables open for reading.
+ *
+ * A compaction does not verify checksums, so it would copy damaged entries into tables with valid ones. Reads therefore
+ * stay on its inputs until those have been verified in full, and only then move to its outputs.
+ */
+
+import { type Disk, DiskError, reportIfBug, type TimerHandle, type Timers } from '../../../base/index.ts';
+import { levelsOf, type Manifest, ManifestFollower, type ManifestTable } from '../recovery/manifest.ts';
+import { DamagedTableError } from '../sstable/sstable.ts';
+import { BlockCache } from './block-cache.ts';
+import { Table, type TableContext } from './table.ts';
+import { Version } from './version.ts';
+
+export interface LiveTablesOptions extends Pick<TableContext, 'latency'> {
+  readonly directory: string;
+  readonly disk: Pick<Disk, 'open' | 'readFile'>;
+  readonly timers: Timers;
+  /** The memory for cached blocks, indexes and Bloom filters. */
+  readonly cacheBytes: number;
+  /** Called with each new version. It has all writes of the WAL files below `walNumber`. */
+  readonly onVersion: (version: Version, walNumber: number) => void;
+  /** Called when a refresh that nobody waits for has failed. */
+  readonly onFailure: (error: unknown) => void;
+}
+
+/** The MANIFEST is polled often while compactions follow each other, and rarely after that. */
+const BUSY_POLL_MS = 250;
+const BUSY_POLLS = 120;
+const IDLE_POLL_MS = 10_000;
+/** Filters may take memory from cached blocks until indexes and filters have this share. */
+const METADATA_SHARE = 3 / 4;
+/** The shares that remain for filters and for blocks if the indexes are large. */
+const MIN_SHARE = 1 / 8;
+
+export class LiveTables {
+  readonly cache: BlockCache;
+  readonly #options: LiveTablesOptions;
+  readonly #manifest: ManifestFollower;
+  readonly #open = new Map<string, Table>();
+  /** The current version, and older ones that readers still hold. */
+  readonly #versions = new Set<Version>();
+  #current: Version;
+  /** The state of the MANIFEST that the current version has. */
+  #installed: Manifest | undefined;
+  #metadataBytes = 0;
+  #work: Promise<unknown> = Promise.resolve();
+  #poll: TimerHandle | undefined;
+  #quietPolls = 0;
+  #isClosed = false;
+
+  constructor(options: LiveTablesOptions) {
+    this.#options = options;
+    this.cache = new BlockCache(options.cacheBytes);
+    this.#manifest = new ManifestFollower(options.disk, options.directory);
+    this.#current = this.#newVersion([]);
+  }
+
+  get current(): Version {
+    return this.#current;
+  }
+
+  /** The memory of the indexes and the loaded Bloom filters. */
+  get metadataBytes(): number {
+    return this.#metadataBytes;
+  }
+
+  /** Moves to the tables that LevelDB has now. After DiskError or DamagedTableError, the current version stays valid. */
+  refresh(): Promise<void> {
+    return this.#inTurn(() => this.#update());
+  }
+
+  /** Starts polling, or polls often again, because LevelDB may be about to compact. */
+  watch(): void {
+    this.#poll?.cancel();
+    this.#quietPolls = 0;
+    this.#pollLater();
+  }
+
+  /** Closes all files, also those that snapshots still hold. */
+  close(): Promise<void> {
+    this.#poll?.cancel();
+    this.#isClosed = true;
+    return this.#inTurn(async () => {
+      this.#versions.clear();
+      this.cache.clear();
+      await this.#closeUnused();
+    });
+  }
+
+  #inTurn(work: () => Promise<void>): Promise<void> {
+    const done = this.#work.then(work);
+    this.#work = done.then(undefined, () => undefined);
+    return done;
+  }
+
+  #pollLater(): void {
+    if (this.#isClosed) return;
+    const poll = this.#options.timers.after(this.#quietPolls++ < BUSY_POLLS ? BUSY_POLL_MS : IDLE_POLL_MS, () => {
+      void this.refresh()
+        .catch(this.#options.onFailure)
+        .then(() => this.#poll === poll && this.#pollLater());
+    });
+    this.#poll = poll;
+  }
+
+  async #update(): Promise<void> {
+    if (this.#isClosed) return;
+    let manifest = await this.#manifest.read();
+    if (manifest === this.#installed) return;
+    this.#quietPolls = 0;
+    // A compaction may delete a table between the reading of the MANIFEST and the opening of the table.
+    for (let missing = await this.#openAll(manifest); missing !== undefined; missing = await this.#openAll(manifest)) {
+      const newer = await this.#manifest.read();
+      if (newer === manifest) throw new DamagedTableError('the file is missing', missing.name);
+      manifest = newer;
+    }
+    const levels = levelsOf(manifest.tables).map((level) => level.map(({ name }) => this.#open.get(name)!));
+    const listed = new Set(levels.flat());
+    const used = new Set([...this.#versions].flatMap((version) => version.levels.flat()));
+    const inputs = [...this.#current.levels.flat(), ...[...this.#open.values()].filter((table) => !used.has(table))];
+    for (const table of inputs) if (!listed.has(table)) await table.verify();
+    await this.#divideMemory([...listed]);
+    const former = this.#current;
+    this.#current = this.#newVersion(levels);
+    this.#installed = manifest;
+    this.#options.onVersion(this.#current, manifest.walNumber);
+    former.release();
+  }
+
+  /** Returns the first table whose file does not exist. */
+  async #openAll({ tables }: Manifest): Promise<ManifestTable | undefined> {
+    const { disk, directory, latency } = this.#options;
+    for (const table of tables) {
+      if (this.#open.has(table.name)) continue;
+      try {
+        const file = await disk.open(`${directory}/${table.name}`, { create: false, isReadOnly: true });
+        this.#open.set(table.name, await Table.open(file, table, { cache: this.cache, latency }));
+      } catch (error) {
+        if (error instanceof DiskError && error.code === 'ENOENT') return table;
+        throw error;
+      }
+    }
+    return undefined;
+  }
+
+  /** `tables` begin with the newest level. Its filters are worth the most, because most lookups do not end there. */
+  async #divideMemory(tables: readonly Table[]): Promise<void> {
+    const { cacheBytes } = this.#options;
+    let usedBytes = tables.reduce((sum, { indexBytes }) => sum + indexBytes, 0);
+    const limitBytes = Math.max(cacheBytes * METADATA_SHARE, usedBytes + cacheBytes * MIN_SHARE);
+    for (const table of tables) {
+      const fits = usedBytes + table.filterBytes <= limitBytes;
+      await table.useFilter(fits);
+      if (fits) usedBytes += table.filterBytes;
+    }
+    this.#metadataBytes = usedBytes;
+    this.cache.capacityBytes = Math.max(cacheBytes - usedBytes, cacheBytes * MIN_SHARE);
+  }
+
+  #newVersion(levels: Version['levels']): Version {
+    const version = new Version(levels, (unused) => {
+      this.#versions.delete(unused);
+      this.#inTurn(() => this.#closeUnused()).catch(reportIfBug);
+    });
+    this.#versions.add(version);
+    return version;
+  }
+
+  async #closeUnused(): Promise<void> {
+    const used = new Set([...this.#versions].flatMap((version) => version.levels.flat()));
+    for (const table of [...this.#open.values()]) {
+      if (used.has(table)) continue;
+      this.#open.delete(table.name);
+      await table.close().catch(reportIfBug);
+    }
+  }
+}

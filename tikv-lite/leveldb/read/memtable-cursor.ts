@@ -1,0 +1,78 @@
+/** A cursor over the first entries of a memtable. Writes may be added between its steps. */
+
+import { type Memtable, NO_ENTRY, type Position } from '../memtable.ts';
+import { Cursor, type PairSink, type ScanRequest } from './cursor.ts';
+
+export class MemtableCursor extends Cursor {
+  readonly #memtable: Memtable;
+  readonly #visible: number;
+  readonly #position: Position = { leaf: 0, slot: 0 };
+  /** The number of entries when the position was found. */
+  #positionedAt = 0;
+  #entry = NO_ENTRY;
+
+  constructor(request: ScanRequest, age: number, memtable: Memtable, visible: number) {
+    super(request, age);
+    this.#memtable = memtable;
+    this.#visible = visible;
+  }
+
+  load(): undefined {
+    const memtable = this.#memtable;
+    const position = this.#position;
+    const { start, startPlace, end, endPlace, step } = this.request;
+    if (step > 0) {
+      memtable.seek(start, startPlace, position);
+      position.slot--;
+    } else if (end !== undefined && endPlace !== undefined) memtable.seek(end, endPlace, position);
+    else {
+      position.leaf = memtable.leaves.length - 1;
+      position.slot = memtable.leaves[position.leaf]!.count;
+    }
+    this.#positionedAt = memtable.count;
+    this.next();
+    return undefined;
+  }
+
+  next(): void {
+    const memtable = this.#memtable;
+    if (this.#positionedAt !== memtable.count) memtable.seek(memtable.keyOf(this.#entry), this, this.#position);
+    this.#positionedAt = memtable.count;
+    for (let newest = this.#step(); newest !== NO_ENTRY && this.#isInRange(newest); newest = this.#step()) {
+      this.#entry = memtable.visibleEntry(newest, this.#visible);
+      if (this.#entry === NO_ENTRY) continue;
+      this.standAt(memtable.chunkOf(this.#entry), this.#entry);
+      return;
+    }
+    this.state = 'end';
+  }
+
+  take(sink: PairSink): number {
+    const { entryBytes } = this;
+    sink.addEntries(this.#memtable.chunkOf(this.#entry), this.#entry, this.#entry + 1);
+    this.next();
+    return entryBytes;
+  }
+
+  /** Moves to the next key, and returns its newest entry. */
+  #step(): number {
+    const { leaves } = this.#memtable;
+    const position = this.#position;
+    const { step } = this.request;
+    let leaf = leaves[position.leaf];
+    position.slot += step;
+    if (position.slot < 0 || position.slot >= leaf!.count) {
+      position.leaf += step;
+      if (position.leaf < 0 || position.leaf >= leaves.length) return NO_ENTRY;
+      leaf = leaves[position.leaf];
+      position.slot = step > 0 ? 0 : leaf!.count - 1;
+    }
+    return leaf!.entries[position.slot]!;
+  }
+
+  #isInRange(entry: number): boolean {
+    const { startPlace, endPlace, step } = this.request;
+    if (step < 0) return this.#memtable.compare(entry, startPlace) >= 0;
+    return endPlace === undefined || this.#memtable.compare(entry, endPlace) < 0;
+  }
+}

@@ -1,0 +1,36 @@
+/** Copies entries out of memtables and cached blocks, for callers that want an object per pair. */
+
+import { type Key, type KvPair, partOf, readBinary } from '../../../base/index.ts';
+import { type Entries, LARGE_VALUE_BYTES, PLACES } from '../../kv/entries.ts';
+import { RecordAllocator } from '../../kv/record-allocator.ts';
+import type { PairSink } from './cursor.ts';
+
+const values = new RecordAllocator(8 << 10);
+
+/** Returns undefined for a deletion. The caller may keep the result. */
+export function valueAt({ bytes, places }: Entries, entry: number): Uint8Array | undefined {
+  const start = places[PLACES * entry + 2]!;
+  if (start < 0) return undefined;
+  const stored = partOf(bytes, start, places[PLACES * entry + 3]!);
+  if (stored.length >= LARGE_VALUE_BYTES) return stored;
+  const copy = values.take(stored.length);
+  copy.set(stored);
+  return copy;
+}
+
+export class PairList implements PairSink {
+  readonly pairs: KvPair[] = [];
+
+  get count(): number {
+    return this.pairs.length;
+  }
+
+  addEntries(entries: Entries, from: number, to: number): void {
+    const { bytes, places } = entries;
+    for (let entry = from; entry < to; entry++) {
+      const value = valueAt(entries, entry);
+      if (value === undefined) continue;
+      this.pairs.push({ key: readBinary(bytes, places[PLACES * entry]!, places[PLACES * entry + 1]!) as Key, value });
+    }
+  }
+}

@@ -1,0 +1,52 @@
+/** The SSTables of one moment, by level. Their files stay open for as long as a reader holds a version that has them. */
+
+import { type Key, type KeyRange, partitionPoint } from '../../../base/index.ts';
+import { scratchPlaceOf } from './key-place.ts';
+import type { Table } from './table.ts';
+
+/** Tables in key order that do not overlap. Each table of LevelDB's level 0 is a level of its own here. */
+export type Level = readonly Table[];
+
+export class Version {
+  /** The level with the newest writes first. */
+  readonly levels: readonly Level[];
+  readonly #onUnused: (version: Version) => void;
+  #holders = 1;
+
+  constructor(levels: readonly Level[], onUnused: (version: Version) => void) {
+    this.levels = levels;
+    this.#onUnused = onUnused;
+  }
+
+  hold(): void {
+    this.#holders++;
+  }
+
+  release(): void {
+    if (--this.#holders === 0) this.#onUnused(this);
+  }
+
+  /** Returns the share of the files that the range takes. */
+  sizeOf({ start, end }: KeyRange): number {
+    let sizeBytes = 0;
+    for (const level of this.levels)
+      for (let at = firstTableFrom(level, start); at < level.length; at++) {
+        const table = level[at]!;
+        if (end !== undefined && table.smallestKey >= end) break;
+        const share = (end === undefined ? 1 : shareBefore(table, end)) - shareBefore(table, start);
+        sizeBytes += Math.max(0, Math.round(share * table.sizeBytes));
+      }
+    return sizeBytes;
+  }
+}
+
+/** Returns the first table of the level that has `key` or a greater key, or the level's length. */
+export function firstTableFrom(level: Level, key: Key): number {
+  return partitionPoint(0, level.length, (at) => level[at]!.largestKey < key);
+}
+
+function shareBefore(table: Table, key: Key): number {
+  if (key > table.largestKey) return 1;
+  const { index } = table;
+  return index.offsetOf(table.blockOf(key, scratchPlaceOf(key))) / index.offsetOf(index.blocks);
+}

@@ -1,0 +1,188 @@
+/**
+ * Reads from memtables over SSTables. This is the only read path: LevelDB itself only writes and compacts.
+ *
+ * The tables must have every write that is older than the memtables. They may also have newer ones, which the memtables
+ * then hide. A read does all that it can synchronously, and returns a promise only if it has to wait or to yield.
+ */
+
+import {
+  chain,
+  type Key,
+  type KeyRange,
+  type KvPair,
+  type Timers,
+  type ValueOrPromise,
+  yieldNow,
+} from '../../../base/index.ts';
+import { compareEntry, findEntry, type KeyPlace } from '../../kv/entries.ts';
+import { type PackedPage, PackedPairs } from '../../kv/packed-pairs.ts';
+import { type Memtable, NO_ENTRY } from '../memtable.ts';
+import type { ReadLatency } from '../read-latency.ts';
+import { bloomHash } from '../sstable/bloom-filter.ts';
+import type { Slab } from './block-cache.ts';
+import { type Cursor, type PairSink, ScanRequest } from './cursor.ts';
+import { scratchPlaceOf } from './key-place.ts';
+import { LevelCursor } from './level-cursor.ts';
+import { MemtableCursor } from './memtable-cursor.ts';
+import { Merge, type RunResult } from './merge.ts';
+import { PairList, valueAt } from './pair-list.ts';
+import { releaseBlocks, type StoredBlocks, type Table } from './table.ts';
+import { firstTableFrom, type Version } from './version.ts';
+
+export interface ViewContext {
+  readonly latency: ReadLatency;
+  readonly timers: Timers;
+}
+
+const ALL_ENTRIES = 2 ** 30 - 1;
+const MAX_EXPECTED_PAIRS = 1024;
+
+/** A lookup that has to read a block before it can continue at `level`. */
+class CacheMiss {
+  readonly level: number;
+  readonly table: Table;
+  readonly block: number;
+
+  constructor(level: number, table: Table, block: number) {
+    this.level = level;
+    this.table = table;
+    this.block = block;
+  }
+}
+
+type Lookup = Uint8Array | undefined | CacheMiss;
+
+export class View {
+  /** The newest first. Only that one can receive writes. */
+  readonly memtables: readonly Memtable[];
+  readonly version: Version;
+  readonly #context: ViewContext;
+  /** The number of entries of the newest memtable that this view sees. */
+  readonly #visible: number;
+
+  constructor(context: ViewContext, memtables: readonly Memtable[], version: Version, visible = ALL_ENTRIES) {
+    this.#context = context;
+    this.memtables = memtables;
+    this.version = version;
+    this.#visible = visible;
+  }
+
+  /** Returns a view that sees no later writes. The caller must hold its version. */
+  frozen(): View {
+    return new View(this.#context, this.memtables, this.version, this.#visibleIn(0));
+  }
+
+  get(key: Key): Uint8Array | undefined {
+    let found = this.#lookUp(key);
+    while (found instanceof CacheMiss)
+      found = this.#resume(key, found, found.table.readNow(found.block, found.block + 1));
+    return found;
+  }
+
+  /** Like `get` for each key, but reads blocks in the thread pool. The caller must hold the version meanwhile. */
+  fetch(keys: readonly Key[], values: (Uint8Array | undefined)[]): ValueOrPromise<(Uint8Array | undefined)[]> {
+    for (; values.length < keys.length; ) {
+      const found = this.#lookUp(keys[values.length]!);
+      if (found instanceof CacheMiss) return this.#fetchRest(keys, values);
+      values.push(found);
+    }
+    return values;
+  }
+
+  /** The caller must hold the version until the result is there, as for `scanPacked`. */
+  scan(range: KeyRange, limit: number, reverse: boolean): ValueOrPromise<readonly KvPair[]> {
+    const list = new PairList();
+    return chain(this.#merge(new ScanRequest(range, limit, reverse), list, false), () => list.pairs);
+  }
+
+  scanPacked(range: KeyRange, limit: number): ValueOrPromise<PackedPage> {
+    const pairs = new PackedPairs(Math.min(limit, MAX_EXPECTED_PAIRS));
+    return chain(this.#merge(new ScanRequest(range, limit, false), pairs, true), (next) => ({ pairs, next }));
+  }
+
+  #visibleIn(age: number): number {
+    return Math.min(this.memtables[age]?.count ?? 0, age === 0 ? this.#visible : ALL_ENTRIES);
+  }
+
+  #lookUp(key: Key): Lookup {
+    const place = scratchPlaceOf(key);
+    for (let age = 0; age < this.memtables.length; age++) {
+      const memtable = this.memtables[age]!;
+      const entry = memtable.find(key, place, this.#visibleIn(age));
+      if (entry !== NO_ENTRY) return valueAt(memtable.chunkOf(entry), entry);
+    }
+    return this.#lookUpFrom(0, key, place);
+  }
+
+  #lookUpFrom(firstLevel: number, key: Key, place: KeyPlace): Lookup {
+    const { levels } = this.version;
+    const hash = bloomHash(place);
+    for (let level = firstLevel; level < levels.length; level++) {
+      const tables = levels[level]!;
+      const at = firstTableFrom(tables, key);
+      if (at === tables.length || key < tables[at]!.smallestKey) continue;
+      const table = tables[at]!;
+      const block = table.blockOf(key, place);
+      if (!table.mayHold(block, hash)) continue;
+      const slab = table.cached(block);
+      if (slab === undefined) return new CacheMiss(level, table, block);
+      const entry = entryIn(slab, table, block, place);
+      if (entry !== NO_ENTRY) return valueAt(slab, entry);
+    }
+    return undefined;
+  }
+
+  #resume(key: Key, { level, table, block }: CacheMiss, stored: StoredBlocks): Lookup {
+    const slab = table.cached(block) ?? table.decode(stored, block, false);
+    releaseBlocks(stored);
+    const place = scratchPlaceOf(key);
+    const entry = entryIn(slab, table, block, place);
+    return entry === NO_ENTRY ? this.#lookUpFrom(level + 1, key, place) : valueAt(slab, entry);
+  }
+
+  async #fetchRest(keys: readonly Key[], values: (Uint8Array | undefined)[]): Promise<(Uint8Array | undefined)[]> {
+    for (const key of keys.slice(values.length)) {
+      let found = this.#lookUp(key);
+      while (found instanceof CacheMiss)
+        found = this.#resume(key, found, await found.table.read(found.block, found.block + 1));
+      values.push(found);
+    }
+    return values;
+  }
+
+  /** A page ends after one run of the merge, and the result is the key at which the next page begins. */
+  #merge(request: ScanRequest, sink: PairSink, isPage: boolean): ValueOrPromise<Key | undefined> {
+    const { start, end } = request;
+    if (end !== undefined && end <= start) return undefined;
+    const cursors: Cursor[] = this.memtables.map(
+      (memtable, age) => new MemtableCursor(request, age, memtable, this.#visibleIn(age)),
+    );
+    for (const level of this.version.levels)
+      cursors.push(new LevelCursor(request, cursors.length, level, this.#context.latency));
+    const merge = new Merge(request, sink, cursors);
+    const result = merge.run(isPage);
+    return result instanceof Promise || (result === 'paused' && !isPage)
+      ? this.#finish(merge, result, isPage)
+      : close(merge, isPage);
+  }
+
+  async #finish(merge: Merge, first: RunResult, isPage: boolean): Promise<Key | undefined> {
+    for (let result = first; ; result = merge.run(isPage)) {
+      if (result instanceof Promise) await result;
+      else if (result === 'paused' && !isPage) await yieldNow(this.#context.timers);
+      else return close(merge, isPage);
+    }
+  }
+}
+
+function entryIn(slab: Slab, table: Table, block: number, key: KeyPlace): number {
+  const end = table.endEntry(block, slab);
+  const entry = findEntry(slab, key, table.firstEntry(block, slab), end);
+  return entry < end && compareEntry(slab, entry, key, 0) === 0 ? entry : NO_ENTRY;
+}
+
+function close(merge: Merge, isPage: boolean): Key | undefined {
+  const next = isPage ? merge.nextKey : undefined;
+  merge.close();
+  return next;
+}

@@ -1,0 +1,52 @@
+/** The filter block of an SSTable, which has one Bloom filter for each stretch of the file. */
+
+import { viewOf } from '../../../base/index.ts';
+import type { KeyPlace } from '../../kv/entries.ts';
+
+const SEED = 0xbc9f1d34;
+const FACTOR = 0xc6a4a793;
+
+/** Returns the hash that LevelDB's Bloom filters use. */
+export function bloomHash({ view, keyStart, keyEnd }: KeyPlace): number {
+  let hash = SEED ^ Math.imul(keyEnd - keyStart, FACTOR);
+  let at = keyStart;
+  for (; at + 4 <= keyEnd; at += 4) {
+    hash = Math.imul(hash + view.getInt32(at, true), FACTOR);
+    hash ^= hash >>> 16;
+  }
+  if (at === keyEnd) return hash;
+  for (let shift = 0; at < keyEnd; shift += 8) hash += view.getUint8(at++) << shift;
+  hash = Math.imul(hash, FACTOR);
+  return hash ^ (hash >>> 24);
+}
+
+export class BloomFilter {
+  readonly #view: DataView;
+  /** Where the list of the filters' offsets begins and ends. */
+  readonly #listStart: number;
+  readonly #listEnd: number;
+  readonly #stretchBytes: number;
+
+  constructor(contents: Uint8Array) {
+    this.#view = viewOf(contents);
+    this.#listEnd = contents.length - 5;
+    this.#listStart = this.#view.getUint32(this.#listEnd, true);
+    this.#stretchBytes = 1 << this.#view.getUint8(this.#listEnd + 4);
+  }
+
+  /** Returns false if the block at this file offset certainly does not hold the key with this hash. */
+  mayHold(blockOffset: number, hash: number): boolean {
+    const view = this.#view;
+    const at = this.#listStart + 4 * Math.floor(blockOffset / this.#stretchBytes);
+    if (at >= this.#listEnd) return true;
+    const start = view.getUint32(at, true);
+    const probesAt = view.getUint32(at + 4, true) - 1;
+    if (probesAt <= start) return true;
+    const delta = (hash >>> 17) | (hash << 15);
+    for (let probes = view.getUint8(probesAt), next = hash; probes > 0; probes--, next = (next + delta) | 0) {
+      const bit = (next >>> 0) % (8 * (probesAt - start));
+      if ((view.getUint8(start + (bit >>> 3)) & (1 << (bit & 7))) === 0) return false;
+    }
+    return true;
+  }
+}
