@@ -39,6 +39,12 @@ const LARGEST_FILL_PAIRS = 512;
 const LARGEST_FILL_BYTES = 4 << 20;
 /** Fewer pairs are faster to create one by one. */
 const FEWEST_PACKED_PAIRS = 8;
+/**
+ * Once the cache is full, only one of this many missed scans fills it. A fill and the evictions for it cost as much as the
+ * scan, and are wasted unless the range is read again soon. A prime number is unlikely to follow a workload's period.
+ */
+const MISSES_PER_FILL = 13;
+const FULL_SHARE = 0.95;
 const MAX_DIRTY_KEYS = 256;
 /**
  * A write of this many operations enters the cache only while the cache is less than BULK_SHARE full. Reads fill it
@@ -62,6 +68,7 @@ export class CachedEngine implements KvEngine, KvCache {
   #newKeys: AbsentKeyFilter | undefined;
   #hits = 0;
   #misses = 0;
+  #scansSinceFill = 0;
 
   constructor(inner: KvEngine, options: CachedEngineOptions) {
     this.#inner = inner;
@@ -157,6 +164,8 @@ export class CachedEngine implements KvEngine, KvCache {
     }
     this.#misses++;
     const answer = this.#inner.scan(range, limit, reverse);
+    if (this.#skipsFill()) return answer;
+    this.#scansSinceFill = 0;
     if (!(answer instanceof Promise)) {
       this.#fill(range, answer, limit, reverse, []);
       return answer;
@@ -199,15 +208,19 @@ export class CachedEngine implements KvEngine, KvCache {
   }
 
   /**
-   * Returns cached pages synchronously. Small uncached pages are left to `scan`, which fills the cache; large ones are
-   * not cached.
+   * Returns cached pages synchronously. A small uncached page is left to `scan` if it is to fill the cache. Large ones
+   * are not cached.
    */
   scanPacked(range: KeyRange, limit: number): ValueOrPromise<PackedPage | undefined> {
     if (range.end !== undefined && range.end <= range.start) return undefined;
     const isLarge = limit > LARGEST_FILL_PAIRS;
     const cached = this.#cache.nothingGathered();
-    if (!this.#isCacheable(range) || !this.#cache.gather('', range, cached, limit, isLarge))
-      return isLarge ? this.#inner.scanPacked?.(range, limit) : undefined;
+    if (!this.#isCacheable(range) || !this.#cache.gather('', range, cached, limit, isLarge)) {
+      if (isLarge) return this.#inner.scanPacked?.(range, limit);
+      if (this.#inner.scanPacked === undefined || !this.#skipsFill()) return undefined;
+      this.#misses++;
+      return this.#inner.scanPacked(range, limit);
+    }
     if (cached.count < FEWEST_PACKED_PAIRS || cached.hasLong) return undefined;
     this.#hits++;
     return { pairs: cached.toPacked(), next: cached.count < limit ? undefined : nextKey(cached.lastKey) };
@@ -256,6 +269,11 @@ export class CachedEngine implements KvEngine, KvCache {
 
   close(): Promise<void> {
     return this.#inner.close();
+  }
+
+  #skipsFill(): boolean {
+    const cache = this.#cache;
+    return cache.sizeBytes >= cache.quotaBytes * FULL_SHARE && ++this.#scansSinceFill < MISSES_PER_FILL;
   }
 
   #isNew(key: Key): boolean {

@@ -243,3 +243,22 @@ test('keys are found between many others, in whatever order they came', async ()
   }
   await engine.close();
 });
+
+test('a full cache takes few of the ranges that are scanned once, and takes a range that is scanned often', async () => {
+  const inner = new MemoryEngine();
+  const key = (row: number): Key => keyOf(String(row).padStart(5, '0'));
+  const rows = Array.from({ length: 20_000 }, (_, row) => put(key(row), 'x'.repeat(100)));
+  await inner.write(rows, { sync: false });
+  const engine = new CachedEngine(inner, { cachedRange: everything, quotaBytes: 512 << 10 });
+  const isHit = (row: number): boolean => {
+    const { hits } = engine.cacheStatistics;
+    assert.equal((engine.scan({ start: key(row), end: key(row + 10) }, 20, false) as KvPair[]).length, 10);
+    return engine.cacheStatistics.hits > hits;
+  };
+  assert.deepEqual([isHit(0), isHit(0)], [false, true]);
+  for (let row = 0; row < 10_000; row += 10) isHit(row);
+  const fresh = Array.from({ length: 100 }, (_, i) => 10_000 + 20 * i);
+  for (const row of fresh) isHit(row);
+  assert.ok(fresh.filter(isHit).length <= 10);
+  assert.equal(Array.from({ length: 14 }, () => isHit(19_000)).at(-1), true);
+});
