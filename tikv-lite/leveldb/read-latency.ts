@@ -1,6 +1,6 @@
 /**
  * Decides whether small file reads may run synchronously on the event loop. If the data is in the OS page cache, a
- * synchronous read costs a quarter of a read on the thread pool. If it has to come from disk, a synchronous read blocks
+ * synchronous read costs a tenth of a read on the thread pool. If it has to come from disk, a synchronous read blocks
  * all sessions. Which case applies cannot be predicted, so reads are timed. After a few slow ones, reads use the thread
  * pool for a while.
  */
@@ -14,6 +14,8 @@ const BYTES_PER_MS = 100_000;
 /** SLOW_READS slow reads out of OF_READS indicate the disk, not a GC pause or another process. */
 const SLOW_READS = 4;
 const OF_READS = 32;
+/** About what OF_READS reads in the thread pool cost the event loop. A disk that blocks it for less is not worth avoiding. */
+const MIN_LOST_MS = 2;
 /** Synchronous reads resume after this multiple of the lost time, within the bounds below. */
 const PATIENCE = 200;
 const SHORTEST_MS = 1000;
@@ -50,7 +52,8 @@ export class ReadLatency {
     const nowMs = this.#clock.monotonicMs();
     const tookMs = nowMs - this.#beganMs;
     this.#lostMs += tookMs;
-    const isSlow = tookMs >= SLOW_READ_MS + bytes / BYTES_PER_MS && ++this.#slowReads === SLOW_READS;
+    if (tookMs >= SLOW_READ_MS + bytes / BYTES_PER_MS) this.#slowReads++;
+    const isSlow = this.#slowReads >= SLOW_READS && this.#lostMs >= MIN_LOST_MS;
     if (isSlow) this.#slowUntilMs = nowMs + Math.min(LONGEST_MS, Math.max(SHORTEST_MS, PATIENCE * this.#lostMs));
     if (isSlow || ++this.#reads === OF_READS) {
       this.#reads = 0;

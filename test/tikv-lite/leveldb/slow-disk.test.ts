@@ -67,16 +67,17 @@ test('a scan reads in the thread pool while the disk is slow', async (t) => {
   );
 });
 
-test('an occasional slow read does not count as a slow disk', () => {
-  let nowMs = 0;
-  const latency = new ReadLatency({ monotonicMs: () => nowMs });
-  for (let i = 0; i < 1000; i++) {
-    latency.beginRead();
-    nowMs += i % 20 === 0 ? 5 : 0;
-    latency.endRead(BLOCK_BYTES);
-    assert.equal(latency.isSlow, false);
-  }
-});
+for (const [name, every, tookMs] of [['an occasional stall', 20, 5] as const, ['a fast SSD', 4, 0.15] as const])
+  test(`${name} does not count as a slow disk`, () => {
+    let nowMs = 0;
+    const latency = new ReadLatency({ monotonicMs: () => nowMs });
+    for (let i = 0; i < 1000; i++) {
+      latency.beginRead();
+      nowMs += i % every === 0 ? tookMs : 0;
+      latency.endRead(BLOCK_BYTES);
+      assert.equal(latency.isSlow, false);
+    }
+  });
 
 test('the time that a long value takes does not count as a slow disk', async (t) => {
   const { level } = await open(t);

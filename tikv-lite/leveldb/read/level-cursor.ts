@@ -3,13 +3,12 @@
  * more than it needs, and a long one makes few system calls. Blocks are decoded only when the scan reaches them.
  */
 
-import { partitionPoint } from '../../../base/index.ts';
 import { findEntry, findNext, type KeyPlace, PLACES } from '../../kv/entries.ts';
 import type { ReadLatency } from '../read-latency.ts';
 import type { Slab } from './block-cache.ts';
 import { Cursor, type PairSink, type ScanRequest } from './cursor.ts';
 import { releaseBlocks, type StoredBlocks, type Table } from './table.ts';
-import { firstTableFrom, type Level } from './version.ts';
+import type { Level, TableSpan } from './version.ts';
 
 const MAX_READ_BYTES = 256 << 10;
 /** Larger reads go to the thread pool, which also lets other sessions run during a long scan. */
@@ -34,15 +33,13 @@ export class LevelCursor extends Cursor {
   #readAhead: StoredBlocks | undefined;
   #readAheadBlocks = 1;
 
-  constructor(request: ScanRequest, age: number, level: Level, latency: ReadLatency) {
+  constructor(request: ScanRequest, age: number, { level, first, last }: TableSpan, latency: ReadLatency) {
     super(request, age);
-    const { start, end, step } = request;
     this.#level = level;
     this.#latency = latency;
-    this.#firstTable = firstTableFrom(level, start);
-    this.#lastTable =
-      partitionPoint(this.#firstTable, level.length, (at) => end === undefined || level[at]!.smallestKey < end) - 1;
-    this.#tableAt = step > 0 ? this.#firstTable : this.#lastTable;
+    this.#firstTable = first;
+    this.#lastTable = last;
+    this.#tableAt = request.step > 0 ? first : last;
     this.#enterTable();
   }
 

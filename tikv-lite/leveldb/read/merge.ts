@@ -27,7 +27,7 @@ export class Merge {
     this.#request = request;
     this.#sink = sink;
     this.#cursors = cursors;
-    this.#unloaded = cursors.filter(({ state }) => state === 'unloaded');
+    this.#unloaded = [...cursors];
   }
 
   /** The first key that the merge has not passed, or undefined at the end of the range. It requires `findsNext`. */

@@ -29,13 +29,13 @@ export class Version {
   /** Returns the share of the files that the range takes. */
   sizeOf({ start, end }: KeyRange): number {
     let sizeBytes = 0;
-    for (const level of this.levels)
-      for (let at = firstTableFrom(level, start); at < level.length; at++) {
-        const table = level[at]!;
-        if (end !== undefined && table.smallestKey >= end) break;
+    for (const level of this.levels) {
+      const { first = 0, last = -1 } = tablesIn(level, { start, end }) ?? {};
+      for (const table of level.slice(first, last + 1)) {
         const share = (end === undefined ? 1 : shareBefore(table, end)) - shareBefore(table, start);
         sizeBytes += Math.max(0, Math.round(share * table.sizeBytes));
       }
+    }
     return sizeBytes;
   }
 }
@@ -43,6 +43,20 @@ export class Version {
 /** Returns the first table of the level that has `key` or a greater key, or the level's length. */
 export function firstTableFrom(level: Level, key: Key): number {
   return partitionPoint(0, level.length, (at) => level[at]!.largestKey < key);
+}
+
+/** The tables of a level from `first` to `last`, both included. */
+export interface TableSpan {
+  readonly level: Level;
+  readonly first: number;
+  readonly last: number;
+}
+
+/** Returns the tables that overlap the range, or undefined if there are none. */
+export function tablesIn(level: Level, { start, end }: KeyRange): TableSpan | undefined {
+  const first = firstTableFrom(level, start);
+  const after = partitionPoint(first, level.length, (at) => end === undefined || level[at]!.smallestKey < end);
+  return first < after ? { level, first, last: after - 1 } : undefined;
 }
 
 function shareBefore(table: Table, key: Key): number {

@@ -27,7 +27,7 @@ import { MemtableCursor } from './memtable-cursor.ts';
 import { Merge, type RunResult } from './merge.ts';
 import { PairList, valueAt } from './pair-list.ts';
 import { releaseBlocks, type StoredBlocks, type Table } from './table.ts';
-import { firstTableFrom, type Version } from './version.ts';
+import { firstTableFrom, tablesIn, type Version } from './version.ts';
 
 export interface ViewContext {
   readonly latency: ReadLatency;
@@ -154,11 +154,13 @@ export class View {
   #merge(request: ScanRequest, sink: PairSink, isPage: boolean): ValueOrPromise<Key | undefined> {
     const { start, end } = request;
     if (end !== undefined && end <= start) return undefined;
-    const cursors: Cursor[] = this.memtables.map(
-      (memtable, age) => new MemtableCursor(request, age, memtable, this.#visibleIn(age)),
-    );
-    for (const level of this.version.levels)
-      cursors.push(new LevelCursor(request, cursors.length, level, this.#context.latency));
+    const cursors: Cursor[] = [];
+    for (const [age, memtable] of this.memtables.entries())
+      if (memtable.count > 0) cursors.push(new MemtableCursor(request, cursors.length, memtable, this.#visibleIn(age)));
+    for (const level of this.version.levels) {
+      const tables = tablesIn(level, request);
+      if (tables !== undefined) cursors.push(new LevelCursor(request, cursors.length, tables, this.#context.latency));
+    }
     const merge = new Merge(request, sink, cursors);
     const result = merge.run(isPage);
     return result instanceof Promise || (result === 'paused' && !isPage)
