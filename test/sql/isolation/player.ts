@@ -185,6 +185,8 @@ export async function play(target: Target, script: Script): Promise<readonly Pla
       const connection = await target.connect(sessions.size);
       sessions.set(name, { connection, queue: [], isInTransaction: false, isSkipping: false });
       await connection.query(`USE ${database}`);
+      // On a slow machine, a wait that lasts for several steps could otherwise reach the default of 50 seconds.
+      await connection.query('SET innodb_lock_wait_timeout = 3600');
       await connection.query(`SET SESSION TRANSACTION ISOLATION LEVEL ${LEVELS[script.levelOf(name)]}`);
     }
     const player = new Player(target, script, database, sessions);

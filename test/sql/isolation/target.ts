@@ -15,13 +15,12 @@ import type { System } from './scenario-file.ts';
 const WAITING_FOR_NAMES = `SELECT id FROM information_schema.processlist
   WHERE state LIKE 'Waiting for % lock' OR state = 'User lock'`;
 
-/** MySQL caches `innodb_trx` for as long as it is polled, so row lock waits come from the performance schema. */
-const WAITING_CONNECTIONS = `SELECT t.processlist_id FROM performance_schema.data_lock_waits w
-  JOIN performance_schema.threads t ON t.thread_id = w.requesting_thread_id
-  UNION ${WAITING_FOR_NAMES}`;
+/** Shoal's thread ids are its connection ids. This table covers all gateways, and the process list only one. */
+const WAITING_FOR_ROWS = 'SELECT requesting_thread_id FROM performance_schema.data_lock_waits';
 
 /**
- * When a write moves a record, InnoDB creates its waiting locks again under the writer's thread id. The table lock of
+ * MySQL caches `innodb_trx` for as long as it is polled, so row lock waits come from the performance schema. When a
+ * write moves a record, InnoDB creates its waiting locks again under the writer's thread id. The table lock of
  * the waiting transaction still has the right one.
  */
 const WAITING_IN_MYSQL = `SELECT t.processlist_id FROM performance_schema.data_lock_waits w
@@ -45,6 +44,9 @@ export class Target {
   readonly #urls: readonly string[];
   readonly #observers: readonly Connection[];
   readonly #stop: () => Promise<unknown>;
+  #lastPoll: Promise<unknown> = Promise.resolve();
+  /** The poll that has not begun yet. */
+  #nextPoll: Promise<ReadonlySet<number>> | undefined;
 
   private constructor(system: System, urls: readonly string[], observers: Connection[], stop: () => Promise<unknown>) {
     this.system = system;
@@ -132,11 +134,20 @@ export class Target {
     return connectTo(this.#urls[number % this.#urls.length] as string);
   }
 
-  /** Returns the ids of the connections that wait for a lock. */
-  async waiting(): Promise<ReadonlySet<number>> {
-    const query = this.system === 'mysql' ? WAITING_IN_MYSQL : WAITING_CONNECTIONS;
-    const lists = await Promise.all(this.#observers.map((observer) => firstColumn(observer, query)));
-    return new Set(lists.flat().map(Number));
+  /** Returns the ids of the connections that wait for a lock. Concurrent callers share a poll that begins after their calls. */
+  waiting(): Promise<ReadonlySet<number>> {
+    this.#nextPoll ??= this.#lastPoll.then(() => {
+      this.#nextPoll = undefined;
+      return this.#poll();
+    });
+    this.#lastPoll = Promise.allSettled([this.#nextPoll]);
+    return this.#nextPoll;
+  }
+
+  async #poll(): Promise<ReadonlySet<number>> {
+    const first = this.system === 'mysql' ? WAITING_IN_MYSQL : `${WAITING_FOR_ROWS} UNION ${WAITING_FOR_NAMES}`;
+    const lists = this.#observers.map((observer, at) => firstColumn(observer, at === 0 ? first : WAITING_FOR_NAMES));
+    return new Set((await Promise.all(lists)).flat().map(Number));
   }
 
   async close(): Promise<void> {
