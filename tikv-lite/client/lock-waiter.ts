@@ -14,6 +14,11 @@ import { type LockWaitState, TransactionError } from './storage.ts';
 
 /** How often a lock wait checks whether it was interrupted. */
 const WAIT_SLICE_MS = 200;
+/**
+ * TiKV forgets a waiter between two requests, which can cost it its place or make it the victim of a deadlock. After the
+ * first request, the slices there are therefore as long as TiKV allows by default.
+ */
+const TIKV_WAIT_SLICE_MS = 1000;
 
 /** How long a call may wait for locks, over all its requests. */
 export interface Patience {
@@ -173,7 +178,8 @@ export class LockWaiter {
   #sliceMs(patience: Patience): number {
     if (this.beforeWait !== undefined) return 0;
     const leftMs = Math.max(0, this.#waitMs(patience));
-    return this.#checkInterrupted === undefined ? leftMs : Math.min(leftMs, WAIT_SLICE_MS);
+    if (this.#checkInterrupted === undefined) return leftMs;
+    return Math.min(leftMs, this.#context.isTikv && this.state !== undefined ? TIKV_WAIT_SLICE_MS : WAIT_SLICE_MS);
   }
 }
 

@@ -2,7 +2,7 @@
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { play, resultsOf, waitText } from './player.ts';
+import { type Played, play, resultsOf, waitText } from './player.ts';
 import {
   expectedResult,
   hasNote,
@@ -12,6 +12,7 @@ import {
   parseScenarios,
   type Scenario,
   type ScenarioFile,
+  type Step,
   SYSTEMS,
   withoutMessage,
 } from './scenario-file.ts';
@@ -29,6 +30,8 @@ export const SCENARIO_FOLDER = join(
   'isolation',
   'scenarios',
 );
+
+const DEADLOCK = 'error 1213';
 
 export interface ScenarioRun {
   /** The file, the scenario and the level. */
@@ -54,14 +57,35 @@ export function appliesTo({ system }: Pick<Target, 'system'>, { scenario }: Scen
   return system === 'mysql' || system === 'shoal' || !hasNote(scenario, 'one server');
 }
 
+/**
+ * On TiKV, a waiter becomes the victim if a cycle closes just while it renews its request (see docs/tikv.md). The rest of such
+ * a run has no expected results. More of them than this would mean that the wrong victim is the rule.
+ */
+const MAX_OTHER_VICTIMS = 3;
+let otherVictims = 0;
+
+/** Returns whether the first difference is that a waiter was rolled back in place of the statement that closed the cycle. */
+function hasOtherVictim(steps: readonly Step[], expected: readonly string[], played: readonly Played[]): boolean {
+  const actual = resultsOf(steps, played);
+  const at = actual.findIndex((got, step) => !matches(got, expected[step] ?? ''));
+  const closer = played[at]?.waitedUntil;
+  if (closer === undefined || !played[at]?.outcome.startsWith(DEADLOCK)) return false;
+  return expected[closer]?.startsWith(DEADLOCK) === true && !played[closer]?.outcome.startsWith(DEADLOCK);
+}
+
 /** Plays a scenario, and returns a line for each step whose result is not the expected one. */
-export async function differences(target: Target, { file, scenario, level }: ScenarioRun): Promise<string[]> {
+export async function differences(target: Target, { title, file, scenario, level }: ScenarioRun): Promise<string[]> {
   const { steps } = scenario;
   const expected = steps.map((step) => expectedResult(step, target.system, level));
   const shouldWait = (at: number, now: number): boolean =>
     steps.some((_step, until) => until > now && expected[at]?.startsWith(waitText(steps, at, until)));
   const setup = [...file.setup, ...scenario.setup];
-  const actual = resultsOf(steps, await play(target, { setup, steps, levelOf: () => level, shouldWait }));
+  const played = await play(target, { setup, steps, levelOf: () => level, shouldWait });
+  if (target.system === 'tikv' && hasOtherVictim(steps, expected, played) && ++otherVictims <= MAX_OTHER_VICTIMS) {
+    console.log(`${title}: a waiter was the deadlock victim, so the later steps are not compared`);
+    return [];
+  }
+  const actual = resultsOf(steps, played);
   return steps.flatMap(({ session, sql }, at) => {
     const [got = '', wanted = ''] = [actual[at], expected[at]];
     return matches(got, wanted)

@@ -148,3 +148,23 @@ test('a page shrinks after a timeout, and grows again', async () => {
     count += page.length;
   assert.deepEqual([count, limits], [1000, [8, 1024, 128, 256, 512, 1024]]);
 });
+
+test('a lock wait on TiKV is renewed only once a second', async () => {
+  const { stores, settle, prewrite } = await open();
+  const { storage, wire } = stores.client(stores.pd, { isTikv: true });
+  await prewrite([keyOf('a')]);
+  let requests = 0;
+  wire.beforeReply = (method) => {
+    if (method === 'pessimisticLock') requests++;
+  };
+  const forUpdateTs = await stores.now(storage);
+  const waiter = storage.begin(forUpdateTs, {
+    mode: 'pessimistic',
+    maxMemoryBytes: 1 << 20,
+    checkInterrupted: () => {},
+  });
+  await assert.rejects(settle(waiter.lockKeys([keyOf('a')], { forUpdateTs, waitTimeoutMs: 5000 })), {
+    kind: 'lock-wait-timeout',
+  });
+  assert.ok(requests >= 6 && requests <= 8, `${requests} requests`);
+});
