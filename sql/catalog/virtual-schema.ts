@@ -1,24 +1,29 @@
 /** The interface of virtual schemas, whose rows are computed: information_schema, performance_schema, mysql and sys. */
 
 import type { ValueOrPromise } from '../../base/index.ts';
-import type { DatabaseInfo, Datum, TableInfo } from '../../engine/index.ts';
+import type { Collation, DatabaseInfo, Datum, GroupKey, TableInfo } from '../../engine/index.ts';
 import { type SqlError, sqlErrors } from '../../engine/index.ts';
 import type { ProgramInfo } from '../statement/program-info.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
 
-/**
- * A pushed-down filter. It returns false if no row with this value in the column (named in upper case) can match, so
- * the row need not be built.
- */
-export type RowPrefilter = (column: string, value: string) => boolean;
+/** A pushed-down filter on one string column. It only saves work: the statement tests the finished rows again. */
+export interface ColumnFilter {
+  /** Returns the ascending positions of the values that the statement may need, or undefined if it may need all. */
+  select(values: string[]): readonly number[] | undefined;
+  /** If the filter is an equality, the `groupKeyOf` keys of all values that it may select. */
+  readonly equalTo?: { readonly collation: Collation; readonly keys: ReadonlySet<GroupKey> } | undefined;
+}
+
+/** Returns the filters on a column, which is named in upper case. */
+export type PushedFilters = (column: string) => readonly ColumnFilter[];
 
 export interface VirtualTable {
   readonly info: TableInfo;
-  /** Rows in the order of `info.columns`, read once per scan; only the columns at `offsets` need their values. */
+  /** Returns rows with the values of the columns at `offsets`, in that order. They are read once per scan. */
   rows(
     context: StatementContext,
     offsets: readonly number[],
-    mayWant: RowPrefilter,
+    filters: PushedFilters,
   ): ValueOrPromise<Iterable<readonly Datum[]>>;
 }
 

@@ -37,6 +37,9 @@ const TYPE_CONVERSIONS = requireVariable('replica_type_conversions');
 /** Parses a text, which may contain any statements, and runs them. */
 type RunParsed = (text: Buffer, writer: ResultWriter) => ValueOrPromise<void>;
 
+/** A text from the server is part of a statement that has already been checked, counted and given its digest. */
+type TextOrigin = 'client' | 'server';
+
 export class PlannedStatements {
   readonly #session: Session;
   readonly #runner: PlanRunner;
@@ -58,24 +61,29 @@ export class PlannedStatements {
 
   /** Runs a single query or DML statement through the plan cache. Any other text is parsed. */
   runText(text: Buffer, writer: ResultWriter): ValueOrPromise<void> {
-    return this.#runCached(text, { writer, more: false }, this.#runParsed);
+    return this.#runCached(text, { writer, more: false }, this.#runParsed, 'client');
   }
 
   /** Like `runText`, for one statement of a multi-statement text. `runParsed` runs it if it cannot use the cache. */
   runPart(text: Buffer, answer: Answer, runParsed: RunParsed): ValueOrPromise<void> {
-    return this.#runCached(text, answer, runParsed);
+    return this.#runCached(text, answer, runParsed, 'client');
   }
 
-  #runCached(text: Buffer, answer: Answer, runParsed: RunParsed): ValueOrPromise<void> {
+  /** Like `runPart`, for a query that the server has composed to implement the current statement, such as SHOW. */
+  runComposed(text: Buffer, answer: Answer, runParsed: RunParsed): ValueOrPromise<void> {
+    return this.#runCached(text, answer, runParsed, 'server');
+  }
+
+  #runCached(text: Buffer, answer: Answer, runParsed: RunParsed, origin: TextOrigin): ValueOrPromise<void> {
     const { writer } = answer;
     const { normalizer } = this.#session.server;
     const { cache: plans, planner } = this.#session.plans;
     const { state } = this.#session;
     const { firstDoubtfulByte } = state.charsets;
     const isDoubtful = firstDoubtfulByte <= 0xff && hasByteFrom(text, firstDoubtfulByte);
-    if (isDoubtful || !this.#mayUsePlanCache()) return runParsed(text, writer);
+    if (isDoubtful || !this.#mayUsePlanCache(origin)) return runParsed(text, writer);
     const normalized = normalizer.normalize(text, state.sqlMode);
-    if (normalized !== undefined && normalized.next >= text.length) {
+    if (origin === 'client' && normalized !== undefined && normalized.next >= text.length) {
       this.#session.process.summary = this.#session.server.summaries.ofHash(
         state.database,
         normalized.hash,
@@ -86,25 +94,37 @@ export class PlannedStatements {
     const literals = normalized === undefined || normalized.next < text.length ? undefined : literalValues(normalizer);
     if (normalized === undefined || literals === undefined) return runParsed(text, writer);
     const known = plans.find(normalized, literals, state.planSettings, planner.schema().version);
-    if (known === undefined) return this.#planText(text, literals, answer, runParsed);
-    this.#session.server.status.queries++;
-    state.startDiagnostics();
+    if (known === undefined) return this.#planText(text, literals, answer, runParsed, origin);
+    if (origin === 'client') this.#startStatement();
     const done = this.#runner.run(known.plan, literals.values, known.kind, known.ignore, answer);
-    return isPromise(done) ? this.#orAgain(done, () => this.#runCached(text, answer, runParsed)) : done;
+    return isPromise(done) ? this.#orAgain(done, () => this.#runCached(text, answer, runParsed, origin)) : done;
+  }
+
+  #startStatement(): void {
+    this.#session.server.status.queries++;
+    this.#session.state.startDiagnostics();
   }
 
   /**
    * A cached plan reads current data, and runs without the checks for LOCK TABLES, GTID_NEXT, XA and account limits.
    */
-  #mayUsePlanCache(): boolean {
+  #mayUsePlanCache(origin: TextOrigin): boolean {
     const { gtidNext, locks, login, transaction, xa } = this.#session;
     const needsChecks = locks.hasTables || gtidNext.isGiven || xa.branch !== undefined || login.limits?.isWatching;
     if (isInSystemDump(this.#session)) return false;
-    return needsChecks !== true && !this.#readsPast() && transaction.behindSchema === undefined;
+    return (
+      (origin === 'server' || needsChecks !== true) && !this.#readsPast() && transaction.behindSchema === undefined
+    );
   }
 
   /** Plans a normalized statement with its literals as parameters, and caches the plan. */
-  #planText(text: Buffer, literals: LiteralValues, answer: Answer, runParsed: RunParsed): ValueOrPromise<void> {
+  #planText(
+    text: Buffer,
+    literals: LiteralValues,
+    answer: Answer,
+    runParsed: RunParsed,
+    origin: TextOrigin,
+  ): ValueOrPromise<void> {
     const { normalizer } = this.#session.server;
     const { cache: plans, planner } = this.#session.plans;
     const { state } = this.#session;
@@ -121,8 +141,7 @@ export class PlannedStatements {
     const key = { hash, skeleton: normalizer.skeleton() };
     const isRepeated = plans.isWorthKeeping(hash);
     const { version } = planner.schema();
-    this.#session.server.status.queries++;
-    state.startDiagnostics();
+    if (origin === 'client') this.#startStatement();
     const request = { ...this.#session.plans.request(literals.types), parameterValues: literals.values };
     const run = (ready: ExecutablePlan): ValueOrPromise<void> => {
       const kind = statementKindOf(statement);
@@ -132,7 +151,7 @@ export class PlannedStatements {
         plans.keep(key, literals, state.planSettings, version, { plan: ready, kind, ignore, memoryBytes });
       }
       const done = this.#runner.run(ready, literals.values, kind, ignore, answer);
-      return isPromise(done) ? this.#orAgain(done, () => this.#runCached(text, answer, runParsed)) : done;
+      return isPromise(done) ? this.#orAgain(done, () => this.#runCached(text, answer, runParsed, origin)) : done;
     };
     const planAndRun = (): ValueOrPromise<void> =>
       chain(

@@ -291,6 +291,12 @@ export class StatementDispatcher implements StatementRunner {
     return this.#planned.runPrepared(prepared, parameters, answer);
   }
 
+  runCachedText(sql: string, answer: Answer): ValueOrPromise<void> {
+    if (this.unbound.length > 0) return this.runText(sql, answer);
+    this.#session.planRunner.ignoreTimeLimit();
+    return this.#planned.runComposed(Buffer.from(sql), answer, (text) => this.runText(text, answer));
+  }
+
   describing(schema: CatalogSnapshot | undefined, run: () => ValueOrPromise<void>): ValueOrPromise<void> {
     const outer = this.described;
     this.described = schema;

@@ -59,6 +59,7 @@ import { compilePointGet } from './point-get-operator.ts';
 import { compileReader } from './reader-operator.ts';
 import { compileScan, type RowGoal } from './scan-operator.ts';
 import { StoredCallOperator } from './stored-call-operator.ts';
+import { compileSystemTableJoin } from './system-table-joins.ts';
 import { compileTextSearch } from './text-search-operator.ts';
 import { compileVirtualScan } from './virtual-scan.ts';
 import { compileWindow } from './window-operator.ts';
@@ -278,7 +279,9 @@ function compileJoin(plan: PhysicalHashJoin | PhysicalLoopJoin, goal: RowGoal | 
   const options = compileJoinOptions(plan);
   const isLeftOuter =
     plan.type !== 'inner' || (plan.left.estimatedRows <= plan.right.estimatedRows && plan.right.kind !== 'point-get');
-  return (context) => hashJoin(left(context), right(context), options, context, isLeftOuter);
+  const inputs = plan.kind === 'hash-join' ? compileSystemTableJoin(plan) : undefined;
+  if (inputs === undefined) return (context) => hashJoin(left(context), right(context), options, context, isLeftOuter);
+  return (context) => hashJoin(...inputs(left(context), right(context), context), options, context, isLeftOuter);
 }
 
 function compileApply(plan: PhysicalApply, goal: RowGoal | undefined): OperatorFactory {

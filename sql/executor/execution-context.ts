@@ -6,11 +6,19 @@ import { type Datum, deriveEvaluation, type EvaluationContext, type Operator, ty
 import type { Reader } from '../../tikv-lite/index.ts';
 import type { PreparedPlan } from '../binder/prepare-query.ts';
 import { pastReaderOf } from '../catalog/past-schema.ts';
+import type { ColumnFilter } from '../catalog/virtual-schema.ts';
 import type { CteDefinition } from '../plan/logical-plan.ts';
-import { type PhysicalPlan, physicalChildren } from '../plan/physical-plan.ts';
+import { type PhysicalPlan, type PhysicalVirtualScan, physicalChildren } from '../plan/physical-plan.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
 import { LockingReader } from '../table/locking-reader.ts';
 import { StatementLocks } from '../table/statement-locks.ts';
+
+/** A filter that a join has derived from its keys for one column of a system table's scan. */
+export interface JoinFilter {
+  readonly scan: PhysicalVirtualScan;
+  readonly position: number;
+  readonly filter: ColumnFilter;
+}
 
 export interface ExecutionContext {
   readonly statement: StatementContext;
@@ -25,6 +33,8 @@ export interface ExecutionContext {
   readonly spools: Map<CteDefinition, Spool>;
   /** The key ranges that each index join requests from its right side, by join number. */
   readonly givenRanges: Map<number, readonly KeyRange[]>;
+  /** The current filters on system tables, by the join key that they come from. */
+  readonly joinFilters: Map<object, readonly JoinFilter[]>;
   /** The previous iteration's rows, inside the step of a recursive common table expression. */
   readonly working: Map<CteDefinition, () => Operator>;
 }
@@ -69,6 +79,7 @@ class Execution implements ExecutionContext {
   #spools: Map<CteDefinition, Spool> | undefined;
   #working: Map<CteDefinition, () => Operator> | undefined;
   #givenRanges: Map<number, readonly KeyRange[]> | undefined;
+  #joinFilters: Map<object, readonly JoinFilter[]> | undefined;
 
   constructor(
     statement: StatementContext,
@@ -93,6 +104,11 @@ class Execution implements ExecutionContext {
   get givenRanges(): Map<number, readonly KeyRange[]> {
     this.#givenRanges ??= this.#whole?.givenRanges ?? new Map();
     return this.#givenRanges;
+  }
+
+  get joinFilters(): Map<object, readonly JoinFilter[]> {
+    this.#joinFilters ??= this.#whole?.joinFilters ?? new Map();
+    return this.#joinFilters;
   }
 
   get working(): Map<CteDefinition, () => Operator> {

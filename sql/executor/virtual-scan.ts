@@ -2,42 +2,51 @@
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
 import { type Batch, type Datum, emptyVectors, type FieldType, type Operator } from '../../engine/index.ts';
+import type { ColumnFilter, PushedFilters } from '../catalog/virtual-schema.ts';
 import type { PhysicalVirtualScan } from '../plan/physical-plan.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
-import { compileSystemTableFilters, mayWant, type SystemTableFilters } from './system-table-filters.ts';
+import { compileColumnFilter, conditionsOn, type FilterFactory, scannedColumn } from './system-table-filters.ts';
 import { batchOf } from './table-access.ts';
 
 const BATCH_ROWS = 1024;
 
 export function compileVirtualScan(plan: PhysicalVirtualScan): OperatorFactory {
   const output = plan.columns.map((column) => column.type);
-  const tests = compileSystemTableFilters(plan);
-  return (context) => new VirtualScan(plan, output, tests, context);
+  const names = plan.offsets.map((_, position) => scannedColumn(plan, position));
+  // A table asks for the filters of only a few columns, so they are compiled on first use.
+  const compiled: (readonly FilterFactory[])[] = [];
+  const filtersOf = (column: string, { evaluation, joinFilters }: ExecutionContext): readonly ColumnFilter[] => {
+    const position = names.indexOf(column);
+    if (position < 0) return [];
+    compiled[position] ??= conditionsOn(plan, position).map(compileColumnFilter);
+    const joined = [...joinFilters.values()].flat().filter((each) => each.scan === plan && each.position === position);
+    return [...compiled[position].map((create) => create(evaluation)), ...joined.map(({ filter }) => filter)];
+  };
+  return (context) => new VirtualScan(plan, output, (column) => filtersOf(column, context), context);
 }
 
 class VirtualScan implements Operator {
   readonly output: readonly FieldType[];
   readonly #plan: PhysicalVirtualScan;
-  readonly #tests: SystemTableFilters;
+  readonly #filters: PushedFilters;
   readonly #context: ExecutionContext;
   #rows: Iterator<readonly Datum[]> | undefined;
 
   constructor(
     plan: PhysicalVirtualScan,
     output: readonly FieldType[],
-    tests: SystemTableFilters,
+    filters: PushedFilters,
     context: ExecutionContext,
   ) {
     this.#plan = plan;
-    this.#tests = tests;
+    this.#filters = filters;
     this.output = output;
     this.#context = context;
   }
 
   open(): ValueOrPromise<void> {
     const { table, offsets } = this.#plan;
-    const { statement, evaluation } = this.#context;
-    return chain(table.rows(statement, offsets, mayWant(this.#tests, evaluation)), (rows) => {
+    return chain(table.rows(this.#context.statement, offsets, this.#filters), (rows) => {
       this.#rows = rows[Symbol.iterator]();
     });
   }
@@ -48,9 +57,7 @@ class VirtualScan implements Operator {
     while (count < BATCH_ROWS) {
       const row = this.#rows?.next();
       if (row === undefined || row.done === true) break;
-      this.#plan.offsets.forEach((offset, i) => {
-        (vectors[i] as Datum[]).push(row.value[offset] ?? null);
-      });
+      for (let i = 0; i < vectors.length; i++) (vectors[i] as Datum[]).push(row.value[i] ?? null);
       count++;
     }
     return count === 0 ? null : batchOf(vectors, this.output, count);

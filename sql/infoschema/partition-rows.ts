@@ -14,13 +14,31 @@ import { quoteIdentifier } from '../../parser/index.ts';
 import { policyOf } from '../placement/placed-table.ts';
 import { PAGE_BYTES } from '../statistics/table-summary.ts';
 import { eachPage } from '../table/table-scan.ts';
+import { tableRowBuilder } from './table-rows.ts';
 import type { VirtualContext, VirtualRow } from './virtual-rows.ts';
+import { storedTables } from './wanted-tables.ts';
 
 /** Up to this table size, each partition's rows are counted. Larger tables are assumed to be spread evenly. */
 const COUNTED_ROWS = 20_000;
 
-/** `whole` is the row for the table as a whole, with its sizes. */
-export async function partitionRows(
+/** The columns whose values depend on the number of rows in a partition. */
+const COUNTED_COLUMNS = ['TABLE_ROWS', 'DATA_LENGTH', 'INDEX_LENGTH'];
+
+export async function partitions(context: VirtualContext): Promise<readonly VirtualRow[]> {
+  const isCounted = COUNTED_COLUMNS.some((name) => context.selected.has(name));
+  const rowOf = tableRowBuilder(
+    isCounted ? { ...context, selected: new Set(context.selected).add('TABLE_ROWS') } : context,
+  );
+  const rows: VirtualRow[] = [];
+  for (const located of storedTables(context)) {
+    if (located.table.view === undefined)
+      rows.push(...(await partitionRows(context, located.table, rowOf(located, null))));
+  }
+  return rows;
+}
+
+/** `whole` is the row for the table as a whole. The partitions' rows are counted only if it has TABLE_ROWS. */
+async function partitionRows(
   context: VirtualContext,
   table: TableInfo,
   whole: VirtualRow,
@@ -30,12 +48,13 @@ export async function partitionRows(
   const { partitions, subpartitions: rule } = partitioning;
   const leaves = partitionLeaves(partitioning);
   const total = Number(whole['TABLE_ROWS'] ?? 0);
+  const isEstimated = whole['TABLE_ROWS'] === undefined || total > COUNTED_ROWS;
   const rows: VirtualRow[] = [];
   for (const { id, partition: at, subpartition } of leaves) {
     const partition = partitions[at] as (typeof partitions)[number];
     const inner = partition.subpartitions[subpartition];
     const part: PartitionPart = inner ?? partition;
-    const count = total > COUNTED_ROWS ? Math.round(total / leaves.length) : await countRows(context, id);
+    const count = isEstimated ? Math.round(total / leaves.length) : await countRows(context, id);
     const share = total === 0 ? 0 : count / total;
     const pages = (name: string): number => Math.round((Number(whole[name] ?? 0) * share) / PAGE_BYTES);
     rows.push({

@@ -2,11 +2,15 @@
 
 import { Json, type JsonNode, sqlErrors } from '../../engine/index.ts';
 import { variableDefinitions, variableText } from '../variables/variable-definition.ts';
+import { passing } from './name-index.ts';
 import { statusVariables } from './status-variables.ts';
 import { mayKnow, type RowProviders, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
 
-function* variables({ server, statement }: VirtualContext, scope: 'global' | 'session'): Generator<VirtualRow> {
-  for (const definition of variableDefinitions) {
+function* variables(
+  { server, statement, filters }: VirtualContext,
+  scope: 'global' | 'session',
+): Generator<VirtualRow> {
+  for (const definition of passing(variableDefinitions, filters('VARIABLE_NAME'))) {
     if (scope === 'global' && !definition.hasGlobal) continue;
     const value =
       scope === 'global' || !definition.hasSession

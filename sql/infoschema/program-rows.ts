@@ -8,7 +8,9 @@ import { readsRoutine, seesRoutine } from '../privilege/program-privileges.ts';
 import type { ProgramInfo, ProgramKind, TriggerInfo } from '../statement/program-info.ts';
 import type { StatementAccess } from '../statement/statement-access.ts';
 import { characterLengths, numericPrecision } from './column-text.ts';
+import { passing } from './name-index.ts';
 import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
+import { type ListedSchema, wantedSchemas } from './wanted-tables.ts';
 
 const CATALOG = 'def';
 const MICROS = 1_000_000;
@@ -19,17 +21,35 @@ function localTime(seconds: number | undefined, zone: TimeZone): DateTime | null
   return DateTime.fromEpochMicros(micros + zone.offsetSecondsAt(micros) * MICROS) ?? null;
 }
 
-/** Returns the programs that the current account may see, ordered by database and name. */
+/** The columns of the tables below that hold a program's database, and those that hold its name. */
+const SCHEMA_COLUMNS = ['ROUTINE_SCHEMA', 'SPECIFIC_SCHEMA', 'TRIGGER_SCHEMA', 'EVENT_OBJECT_SCHEMA', 'EVENT_SCHEMA'];
+const NAME_COLUMNS = ['ROUTINE_NAME', 'SPECIFIC_NAME', 'EVENT_NAME'];
+
+function visiblePrograms(
+  { catalog, statement }: VirtualContext,
+  schema: string,
+  kinds: readonly ProgramKind[],
+): ProgramInfo[] {
+  const { programs: all } = catalog.databases.get(schema) ?? catalog.virtualSchemas.get(schema) ?? {};
+  return [...(all?.values() ?? [])].filter(
+    (program) => kinds.includes(program.kind) && mayKnow(statement.access, program),
+  );
+}
+
+/** Returns the schemas that pass the filters and have programs that the current account may see. */
+function schemasWith(context: VirtualContext, kinds: readonly ProgramKind[]): readonly ListedSchema[] {
+  return wantedSchemas(context, SCHEMA_COLUMNS, (name) => visiblePrograms(context, name, kinds).length > 0);
+}
+
+function byName(left: ProgramInfo, right: ProgramInfo): number {
+  return compare(left.name.toLowerCase(), right.name.toLowerCase());
+}
+
+/** Returns the routines or events that pass the filters and that the account may see, ordered by database and name. */
 function* programs(context: VirtualContext, ...kinds: readonly ProgramKind[]): Generator<ProgramInfo> {
-  const { catalog, statement } = context;
-  const { access } = statement;
-  for (const name of [...catalog.databases.keys(), ...catalog.virtualSchemas.keys()].sort()) {
-    const { programs: all } = catalog.databases.get(name) ?? catalog.virtualSchemas.get(name) ?? {};
-    const own = [...(all?.values() ?? [])].filter(
-      (program) => kinds.includes(program.kind) && mayKnow(access, program),
-    );
-    own.sort((left, right) => compare(left.name.toLowerCase(), right.name.toLowerCase()));
-    yield* own;
+  const filters = NAME_COLUMNS.flatMap(context.filters);
+  for (const { name } of schemasWith(context, kinds)) {
+    yield* passing(visiblePrograms(context, name, kinds), filters).toSorted(byName);
   }
 }
 
@@ -151,11 +171,15 @@ interface TableTrigger {
  */
 function triggersInOrder(context: VirtualContext): readonly TableTrigger[] {
   const found: TableTrigger[] = [];
-  for (const program of programs(context, 'trigger')) {
-    const { database, trigger } = program;
-    const tables = [...(context.catalog.databases.get(database)?.tables.values() ?? [])];
-    const table = tables.find((each) => identityOf(each) === trigger?.table);
-    if (table !== undefined && trigger !== undefined) found.push({ program, trigger, table: table.name });
+  const filters = context.filters('EVENT_OBJECT_TABLE');
+  for (const { name: schema, tables } of schemasWith(context, ['trigger'])) {
+    const wanted = tables().matching(filters, (name) => context.statement.access.seesTable(schema, name));
+    const names = new Map<number, string>(wanted.map((table) => [identityOf(table), table.name]));
+    for (const program of visiblePrograms(context, schema, ['trigger']).sort(byName)) {
+      const { trigger } = program;
+      const table = trigger && names.get(trigger.table);
+      if (table !== undefined && trigger !== undefined) found.push({ program, trigger, table });
+    }
   }
   const timeOf = ({ trigger: { time, event } }: TableTrigger): number => TRIGGER_TIMES.indexOf(`${time} ${event}`);
   return found.sort(

@@ -1,84 +1,30 @@
-/** The information_schema tables about databases, tables, columns and constraints. */
+/** The information_schema tables about databases, indexes, constraints and views, and the list of related providers. */
 
-import { DateTime, type IndexInfo, sqlErrors, type TableInfo, type TimeZone } from '../../engine/index.ts';
+import type { ForeignKeyInfo, TableInfo } from '../../engine/index.ts';
 import { isUpdatable } from '../binder/updatable-view.ts';
 import { virtualSchemaInfo } from '../catalog/virtual-schema.ts';
-import { typeText } from '../ddl/show-create.ts';
-import { createOptions, engineOf, rowFormatOf, shardingInfo } from '../ddl/table-options.ts';
-import { isViewValid, tablesOf } from '../ddl/view-references.ts';
-import { policyOf } from '../placement/placed-table.ts';
-import { columnInZone } from '../table/zoned-default.ts';
-import { characterLengths, columnKey, defaultText, escapedText, extraText, numericPrecision } from './column-text.ts';
-import { partitionRows } from './partition-rows.ts';
-import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
+import { tablesOf } from '../ddl/view-references.ts';
+import { columns } from './column-rows.ts';
+import { escapedText } from './column-text.ts';
+import { partitions } from './partition-rows.ts';
+import { tables } from './table-rows.ts';
+import {
+  type ColumnFunctions,
+  type RowProviders,
+  rowBuilder,
+  type VirtualContext,
+  type VirtualRow,
+} from './virtual-rows.ts';
+import { findTable, indexesOf, storedTables, wantedSchemas, wantedTables } from './wanted-tables.ts';
 
 const CATALOG = 'def';
 
-interface Located {
-  readonly schema: string;
-  readonly table: TableInfo;
-  readonly isVirtual: boolean;
-}
-
-/** Returns the tables that pass the pushed-down filters on TABLE_SCHEMA, CONSTRAINT_SCHEMA and TABLE_NAME. */
-function wantedTables(context: VirtualContext): Generator<Located> {
-  const { mayWant } = context;
-  return allTables(
-    context,
-    (schema) => mayWant('TABLE_SCHEMA', schema) && mayWant('CONSTRAINT_SCHEMA', schema),
-    ({ name }) => mayWant('TABLE_NAME', name),
-  );
-}
-
-/** Returns all tables that the current account may see, including virtual ones, ordered by schema and name. */
-function* allTables(
-  { catalog, statement: { access } }: VirtualContext,
-  isWanted: (schema: string) => boolean = () => true,
-  isTableWanted: (table: TableInfo) => boolean = () => true,
-): Generator<Located> {
-  const schemas = new Map<string, { readonly tables: () => readonly TableInfo[]; readonly isVirtual: boolean }>();
-  for (const [name, { tables }] of catalog.databases) {
-    const visible = (): TableInfo[] => [...tables.values()].filter(({ state }) => state === 'public');
-    schemas.set(name, { tables: visible, isVirtual: false });
-  }
-  for (const schema of catalog.virtualSchemas.values()) {
-    const own = (): TableInfo[] => [
-      ...[...schema.tables.values()].map(({ info }) => info),
-      ...(schema.views?.values() ?? []),
-    ];
-    schemas.set(schema.name, { tables: own, isVirtual: true });
-  }
-  for (const [schema, { tables, isVirtual }] of [...schemas].sort(([left], [right]) => (left < right ? -1 : 1))) {
-    if (!isWanted(schema)) continue;
-    const sorted = tables()
-      .filter(isTableWanted)
-      .sort((left, right) => (left.name < right.name ? -1 : 1));
-    for (const table of sorted) if (access.seesTable(schema, table.name)) yield { schema, table, isVirtual };
-  }
-}
-
-/** Like `wantedTables`, without virtual tables. */
-export function* storedTables(context: VirtualContext): Generator<Located> {
-  for (const located of wantedTables(context)) if (!located.isVirtual) yield located;
-}
-
-function localTime(seconds: number, zone: TimeZone): DateTime | null {
-  if (seconds === 0) return null;
-  const micros = seconds * 1_000_000;
-  return DateTime.fromEpochMicros(micros + zone.offsetSecondsAt(micros) * 1_000_000) ?? null;
-}
-
-function* schemata({ catalog, statement: { access } }: VirtualContext): Generator<VirtualRow> {
-  const rows = new Map<string, readonly [charset: string, collation: string, policy?: string | undefined]>();
-  for (const [name, { info }] of catalog.databases) {
-    rows.set(name, [info.charset, info.collation, info.placement?.name]);
-  }
-  for (const schema of catalog.virtualSchemas.values()) {
-    const { name, charset, collation } = virtualSchemaInfo(schema);
-    rows.set(name, [charset, collation]);
-  }
-  for (const name of [...rows.keys()].filter((each) => access.seesDatabase(each)).sort()) {
-    const [charset, collation, policy] = rows.get(name) ?? ['', ''];
+function* schemata(context: VirtualContext): Generator<VirtualRow> {
+  for (const { name } of wantedSchemas(context, ['SCHEMA_NAME'], (each) =>
+    context.statement.access.seesDatabase(each),
+  )) {
+    const stored = context.catalog.databases.get(name)?.info;
+    const { charset, collation } = stored ?? virtualSchemaInfo({ name });
     yield {
       CATALOG_NAME: CATALOG,
       SCHEMA_NAME: name,
@@ -86,138 +32,9 @@ function* schemata({ catalog, statement: { access } }: VirtualContext): Generato
       DEFAULT_COLLATION_NAME: collation,
       SQL_PATH: null,
       DEFAULT_ENCRYPTION: 'NO',
-      TIDB_PLACEMENT_POLICY_NAME: policy ?? null,
+      TIDB_PLACEMENT_POLICY_NAME: stored?.placement?.name ?? null,
     };
   }
-}
-
-function findTable({ catalog }: VirtualContext, database: string, name: string): TableInfo | undefined {
-  const computed = catalog.virtualSchemas.get(database.toLowerCase());
-  return (
-    catalog.databases.get(database)?.tables.get(name) ??
-    computed?.tables.get(name.toLowerCase())?.info ??
-    computed?.views?.get(name)
-  );
-}
-
-/**
- * Returns a view's TABLE_COMMENT. For an invalid view it is the error message, which is also a warning if the view is
- * in the current database.
- */
-function viewComment(schema: string, view: TableInfo, context: VirtualContext): string {
-  if (isViewValid(view, schema, (database, name) => findTable(context, database, name))) return 'VIEW';
-  const { errno, message } = sqlErrors.viewInvalid(schema, view.name);
-  if (schema === context.statement.currentDatabase()) context.statement.warn({ level: 'Warning', errno, message });
-  return message;
-}
-
-const NO_DATA = { rows: 0, dataBytes: 0, indexBytes: () => 0 };
-
-/** The AUTO_INCREMENT counters of this many tables are read concurrently, so that they share a round trip to a store. */
-const COUNTERS_AT_ONCE = 256;
-
-async function nextIdOf({ table, isVirtual }: Located, context: VirtualContext): Promise<bigint | undefined> {
-  const isCounted = !isVirtual && table.columns.some(({ autoIncrement }) => autoIncrement);
-  return isCounted ? await context.nextId(table) : undefined;
-}
-
-/** `nextId` is given for a table with an AUTO_INCREMENT column. */
-function tableRow(
-  { schema, table, isVirtual }: Located,
-  context: VirtualContext,
-  nextId: bigint | undefined,
-): VirtualRow {
-  const base = { TABLE_CATALOG: CATALOG, TABLE_SCHEMA: schema, TABLE_NAME: table.name };
-  const created = localTime(table.createTime, context.statement.evaluation.timeZone);
-  if (table.view !== undefined) {
-    return {
-      ...base,
-      TABLE_TYPE: 'VIEW',
-      CREATE_TIME: created,
-      get TABLE_COMMENT() {
-        return isVirtual ? table.comment : viewComment(schema, table, context);
-      },
-    };
-  }
-  if (schema === 'information_schema') {
-    return { ...base, TABLE_TYPE: 'SYSTEM VIEW', VERSION: 10, TABLE_ROWS: 0, CREATE_TIME: null, TABLE_COMMENT: '' };
-  }
-  const { rows, dataBytes, indexBytes } = isVirtual ? NO_DATA : context.statistics.summary(table);
-  // `base` is not spread here, because a spread before so many properties is much slower than the rest of the function.
-  return {
-    TABLE_CATALOG: CATALOG,
-    TABLE_SCHEMA: schema,
-    TABLE_NAME: table.name,
-    TABLE_TYPE: 'BASE TABLE',
-    TIDB_PLACEMENT_POLICY_NAME: policyOf(table) ?? null,
-    TIDB_ROW_ID_SHARDING_INFO: isVirtual ? null : shardingInfo(table),
-    ENGINE: schema === 'performance_schema' ? 'PERFORMANCE_SCHEMA' : engineOf(table),
-    VERSION: 10,
-    ROW_FORMAT: rowFormatOf(table),
-    TABLE_ROWS: rows,
-    AVG_ROW_LENGTH: rows === 0 ? 0 : Math.floor(dataBytes / rows),
-    DATA_LENGTH: dataBytes,
-    MAX_DATA_LENGTH: 0,
-    INDEX_LENGTH: indexesOf(table).reduce((bytes, index) => bytes + indexBytes(index), 0),
-    DATA_FREE: 0,
-    AUTO_INCREMENT: nextId ?? null,
-    CREATE_TIME: created,
-    TABLE_COLLATION: table.collation,
-    CREATE_OPTIONS: createOptions(table),
-    TABLE_COMMENT: table.comment,
-  };
-}
-
-function* columns(context: VirtualContext): Generator<VirtualRow> {
-  for (const { schema, table, isVirtual } of wantedTables(context)) {
-    const mayBeBroken = table.view !== undefined && !isVirtual;
-    if (mayBeBroken && !isViewValid(table, schema, (...place) => findTable(context, ...place))) continue;
-    let position = 0;
-    for (const column of table.columns) {
-      if (column.state !== 'public' || column.isIndexExpression === true || (isVirtual && column.invisible)) continue;
-      position++;
-      const privileges = context.statement.access.columnPrivileges(schema, table.name, column.name);
-      if (privileges.length === 0) continue;
-      const { type } = column;
-      const [characters, octets] = characterLengths(type);
-      const [precision, scale] = numericPrecision(type);
-      const isText = type.class === 'string' || type.class === 'enum' || type.class === 'set';
-      yield {
-        TABLE_CATALOG: CATALOG,
-        TABLE_SCHEMA: schema,
-        TABLE_NAME: table.name,
-        COLUMN_NAME: column.name,
-        ORDINAL_POSITION: position,
-        COLUMN_DEFAULT: defaultText(columnInZone(column, context.statement.evaluation.timeZone)),
-        IS_NULLABLE: type.nullable ? 'YES' : 'NO',
-        DATA_TYPE: type.geometry?.kind ?? column.declaredType ?? type.name,
-        CHARACTER_MAXIMUM_LENGTH: characters,
-        CHARACTER_OCTET_LENGTH: octets,
-        NUMERIC_PRECISION: precision,
-        NUMERIC_SCALE: scale,
-        DATETIME_PRECISION: hasFraction(type.name) ? Math.max(type.scale, 0) : null,
-        CHARACTER_SET_NAME: isText ? type.charset.name : null,
-        COLLATION_NAME: isText ? type.collation.name : null,
-        COLUMN_TYPE: type.geometry?.kind ?? column.declaredType ?? typeText(type),
-        COLUMN_KEY: columnKey(table, column),
-        EXTRA: extraText(column),
-        PRIVILEGES: privileges.join(',').toLowerCase(),
-        COLUMN_COMMENT: column.comment,
-        GENERATION_EXPRESSION: escapedText(column.generated?.text ?? ''),
-        SRS_ID: type.geometry?.srid ?? null,
-      };
-    }
-  }
-}
-
-function hasFraction(name: string): boolean {
-  return name === 'datetime' || name === 'timestamp' || name === 'time';
-}
-
-/** Public indexes, the primary key first. */
-function indexesOf(table: TableInfo): readonly IndexInfo[] {
-  const visible = table.indexes.filter(({ state }) => state === 'public');
-  return [...visible.filter(({ primary }) => primary), ...visible.filter(({ primary }) => !primary)];
 }
 
 /** A spatial index key is a bounding rectangle of four doubles. */
@@ -234,7 +51,8 @@ const INDEX_TYPES = {
 function* statistics(context: VirtualContext): Generator<VirtualRow> {
   for (const { schema, table, isVirtual } of wantedTables(context)) {
     if (table.indexes.length === 0) continue;
-    const distinct = isVirtual ? () => 0 : context.statistics.summary(table).distinct;
+    const isEstimated = !isVirtual && context.selected.has('CARDINALITY');
+    const distinct = isEstimated ? context.statistics.summary(table).distinct : () => 0;
     for (const index of indexesOf(table)) {
       for (const [i, part] of index.columns.entries()) {
         const column = table.columns[part.columnOffset];
@@ -264,42 +82,49 @@ function* statistics(context: VirtualContext): Generator<VirtualRow> {
   }
 }
 
-function keyColumn(schema: string, table: string, name: string, column: string, position: number): VirtualRow {
-  return {
-    CONSTRAINT_CATALOG: CATALOG,
-    CONSTRAINT_SCHEMA: schema,
-    CONSTRAINT_NAME: name,
-    TABLE_CATALOG: CATALOG,
-    TABLE_SCHEMA: schema,
-    TABLE_NAME: table,
-    COLUMN_NAME: column,
-    ORDINAL_POSITION: position,
-  };
+/** A column of a unique key, or of the foreign key `foreign`. `position` counts from 0. */
+interface KeyColumn {
+  readonly schema: string;
+  readonly table: TableInfo;
+  readonly constraint: string;
+  readonly column: string;
+  readonly position: number;
+  readonly foreign: ForeignKeyInfo | undefined;
 }
+
+const KEY_COLUMN_USAGE: ColumnFunctions<KeyColumn> = {
+  CONSTRAINT_CATALOG: () => CATALOG,
+  CONSTRAINT_SCHEMA: ({ schema }) => schema,
+  CONSTRAINT_NAME: ({ constraint }) => constraint,
+  TABLE_CATALOG: () => CATALOG,
+  TABLE_SCHEMA: ({ schema }) => schema,
+  TABLE_NAME: ({ table }) => table.name,
+  COLUMN_NAME: ({ column }) => column,
+  ORDINAL_POSITION: ({ position }) => position + 1,
+  POSITION_IN_UNIQUE_CONSTRAINT: ({ foreign, position }) => foreign && position + 1,
+  REFERENCED_TABLE_SCHEMA: ({ foreign }) => foreign?.referencedDatabase,
+  REFERENCED_TABLE_NAME: ({ foreign }) => foreign?.referencedTable,
+  REFERENCED_COLUMN_NAME: ({ foreign, position }) => foreign?.referencedColumns[position],
+};
 
 function* keyColumnUsage(context: VirtualContext): Generator<VirtualRow> {
   const { access } = context.statement;
+  const rowOf = rowBuilder(context, KEY_COLUMN_USAGE);
   const isHidden = (schema: string, table: string, column: string): boolean =>
     access.columnPrivileges(schema, table, column).length === 0;
   for (const { schema, table } of wantedTables(context)) {
     for (const index of indexesOf(table)) {
       if (!index.unique && !index.primary) continue;
-      for (const [i, { columnOffset }] of index.columns.entries()) {
+      for (const [position, { columnOffset }] of index.columns.entries()) {
         const { name: column = '', isIndexExpression } = table.columns[columnOffset] ?? {};
         if (isIndexExpression === true || isHidden(schema, table.name, column)) continue;
-        yield keyColumn(schema, table.name, index.name, column, i + 1);
+        yield rowOf({ schema, table, constraint: index.name, column, position, foreign: undefined });
       }
     }
-    for (const key of table.foreignKeys) {
-      for (const [i, column] of key.columns.entries()) {
+    for (const foreign of table.foreignKeys) {
+      for (const [position, column] of foreign.columns.entries()) {
         if (isHidden(schema, table.name, column)) continue;
-        yield {
-          ...keyColumn(schema, table.name, key.name, column, i + 1),
-          POSITION_IN_UNIQUE_CONSTRAINT: i + 1,
-          REFERENCED_TABLE_SCHEMA: key.referencedDatabase,
-          REFERENCED_TABLE_NAME: key.referencedTable,
-          REFERENCED_COLUMN_NAME: key.referencedColumns[i] ?? null,
-        };
+        yield rowOf({ schema, table, constraint: foreign.name, column, position, foreign });
       }
     }
   }
@@ -327,9 +152,7 @@ function* tableConstraints(context: VirtualContext): Generator<VirtualRow> {
 
 function uniqueConstraintName(
   context: VirtualContext,
-  database: string,
-  name: string,
-  columns: readonly string[],
+  { referencedDatabase: database, referencedTable: name, referencedColumns: columns }: ForeignKeyInfo,
 ): string {
   const table = context.catalog.databases.get(database)?.tables.get(name);
   const index = table?.indexes.find(
@@ -344,6 +167,7 @@ function uniqueConstraintName(
 }
 
 function* referentialConstraints(context: VirtualContext): Generator<VirtualRow> {
+  const namesUniqueKey = context.selected.has('UNIQUE_CONSTRAINT_NAME');
   for (const { schema, table } of storedTables(context)) {
     for (const key of table.foreignKeys) {
       yield {
@@ -352,12 +176,7 @@ function* referentialConstraints(context: VirtualContext): Generator<VirtualRow>
         CONSTRAINT_NAME: key.name,
         UNIQUE_CONSTRAINT_CATALOG: CATALOG,
         UNIQUE_CONSTRAINT_SCHEMA: key.referencedDatabase,
-        UNIQUE_CONSTRAINT_NAME: uniqueConstraintName(
-          context,
-          key.referencedDatabase,
-          key.referencedTable,
-          key.referencedColumns,
-        ),
+        UNIQUE_CONSTRAINT_NAME: namesUniqueKey ? uniqueConstraintName(context, key) : null,
         MATCH_OPTION: 'NONE',
         UPDATE_RULE: key.onUpdate,
         DELETE_RULE: key.onDelete,
@@ -399,7 +218,9 @@ function* views(context: VirtualContext): Generator<VirtualRow> {
       TABLE_CATALOG: CATALOG,
       TABLE_SCHEMA: schema,
       TABLE_NAME: table.name,
-      VIEW_DEFINITION: access.tablePrivileges(schema, table.name).has('SHOW VIEW') ? plainText(view.select) : '',
+      get VIEW_DEFINITION() {
+        return access.tablePrivileges(schema, table.name).has('SHOW VIEW') ? plainText(view.select) : '';
+      },
       CHECK_OPTION: view.checkOption,
       get IS_UPDATABLE() {
         return isUpdatable(view, schema, (...name) => findTable(context, ...name)) ? 'YES' : 'NO';
@@ -413,7 +234,7 @@ function* views(context: VirtualContext): Generator<VirtualRow> {
 }
 
 function* viewTableUsage(context: VirtualContext): Generator<VirtualRow> {
-  for (const { schema, table: view } of allTables(context)) {
+  for (const { schema, table: view } of wantedTables(context, { schema: ['VIEW_SCHEMA'], table: 'VIEW_NAME' })) {
     if (view.view === undefined) continue;
     for (const { database, name } of tablesOf(view, schema)) {
       if (!context.statement.access.seesTable(database, name)) continue;
@@ -427,15 +248,6 @@ function* viewTableUsage(context: VirtualContext): Generator<VirtualRow> {
       };
     }
   }
-}
-
-async function partitions(context: VirtualContext): Promise<readonly VirtualRow[]> {
-  const rows: VirtualRow[] = [];
-  for (const located of storedTables(context)) {
-    if (located.table.view !== undefined) continue;
-    rows.push(...(await partitionRows(context, located.table, tableRow(located, context, undefined))));
-  }
-  return rows;
 }
 
 function* namesOfTables(context: VirtualContext): Generator<VirtualRow> {
@@ -464,16 +276,7 @@ export const schemaRows: RowProviders = {
       yield { CATALOG_NAME: CATALOG, SCHEMA_NAME: row['SCHEMA_NAME'] ?? null, OPTIONS: '' };
     }
   },
-  async tables(context) {
-    const rows: VirtualRow[] = [];
-    const wanted = [...wantedTables(context)];
-    for (let from = 0; from < wanted.length; from += COUNTERS_AT_ONCE) {
-      const some = wanted.slice(from, from + COUNTERS_AT_ONCE);
-      const nextIds = await Promise.all(some.map((located) => nextIdOf(located, context)));
-      for (const [i, located] of some.entries()) rows.push(tableRow(located, context, nextIds[i]));
-    }
-    return rows;
-  },
+  tables,
   tables_extensions: namesOfTables,
   columns,
   columns_extensions: namesOfColumns,

@@ -1,8 +1,8 @@
 /** The information_schema tables about spatial columns and spatial reference systems. */
 
 import { LENGTH_UNITS, REFERENCE_SYSTEMS } from '../../engine/index.ts';
-import { storedTables } from './schema-rows.ts';
 import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
+import { storedTables } from './wanted-tables.ts';
 
 function* columns(context: VirtualContext): Generator<VirtualRow> {
   for (const { schema, table } of storedTables(context)) {

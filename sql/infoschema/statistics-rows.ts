@@ -4,29 +4,25 @@
  */
 
 import { DateTime, type IndexInfo, isOrderedIndex, type TableInfo } from '../../engine/index.ts';
+import { fullAccess } from '../privilege/account-access.ts';
 import { histogramJson } from '../statistics/histogram.ts';
 import { PAGE_BYTES, type TableSummary } from '../statistics/table-summary.ts';
 import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
+import { type Located, type NameColumns, storedTables, type Visibility } from './wanted-tables.ts';
 
-interface StoredTable {
-  readonly schema: string;
-  readonly table: TableInfo;
-}
+/** The statistics tables name their schema column differently. */
+const NAME_COLUMNS: NameColumns = { schema: ['SCHEMA_NAME', 'DATABASE_NAME'], table: 'TABLE_NAME' };
 
-function* storedTables({ catalog }: VirtualContext): Generator<StoredTable> {
-  for (const schema of [...catalog.databases.keys()].sort()) {
-    const tables = [...(catalog.databases.get(schema)?.tables.values() ?? [])];
-    for (const table of tables.sort((left, right) => (left.name < right.name ? -1 : 1))) {
-      if (table.view === undefined && table.state === 'public') yield { schema, table };
-    }
-  }
+function* baseTables(context: VirtualContext, access: Visibility): Generator<Located> {
+  for (const located of storedTables(context, NAME_COLUMNS, access))
+    if (located.table.view === undefined) yield located;
 }
 
 /** Lists histograms only for columns that the current account may read. */
 async function columnStatistics(context: VirtualContext): Promise<VirtualRow[]> {
   const { access } = context.statement;
   const rows: VirtualRow[] = [];
-  for (const { schema, table } of storedTables(context)) {
+  for (const { schema, table } of baseTables(context, access)) {
     const histograms = await context.statistics.histograms(table);
     for (const { id, name } of [...table.columns].sort((left, right) => (left.name < right.name ? -1 : 1))) {
       const text = histograms.get(id);
@@ -42,11 +38,11 @@ async function columnStatistics(context: VirtualContext): Promise<VirtualRow[]> 
   return rows;
 }
 
-/** Skips tables that have never been analyzed. */
-function* collectedTables(context: VirtualContext): Generator<StoredTable & { readonly summary: TableSummary }> {
-  for (const { schema, table } of storedTables(context)) {
-    const summary = context.statistics.summary(table);
-    if (summary.atSeconds > 0) yield { schema, table, summary };
+/** Skips tables that have never been analyzed. An account that may read the tables in `mysql` sees all their rows. */
+function* collectedTables(context: VirtualContext): Generator<Located & { readonly summary: TableSummary }> {
+  for (const located of baseTables(context, fullAccess)) {
+    const summary = context.statistics.summary(located.table);
+    if (summary.atSeconds > 0) yield { ...located, summary };
   }
 }
 

@@ -3,6 +3,7 @@
  * expect them, and are always 0 or empty.
  */
 
+import { passing } from './name-index.ts';
 import type { VirtualContext } from './virtual-rows.ts';
 
 const NAMES: readonly string[] = (
@@ -94,13 +95,15 @@ async function logPlace({ server, statement }: VirtualContext): Promise<Readonly
   };
 }
 
-/** All status variables with their values as text, in the order of their names. */
+/** Returns the status variables that pass the filters, with their values as text, in the order of their names. */
 export async function statusVariables(
   context: VirtualContext,
   session: boolean,
 ): Promise<readonly (readonly [string, string])[]> {
   const { server, statement } = context;
   const { status, processes } = server;
+  const all = (server.binlog === undefined ? NAMES : NAMES_WITH_LOG).map((name) => ({ name }));
+  const names = passing(all, context.filters('VARIABLE_NAME')).map(({ name }) => name);
   const process = session ? processes.find(statement.evaluation.session.connectionId()) : undefined;
   const tls = process?.tlsDetails();
   const known: Readonly<Record<string, string | number>> = {
@@ -120,8 +123,7 @@ export async function statusVariables(
     Ssl_cipher: tls?.cipher ?? '',
     Ssl_version: tls?.version ?? '',
     Last_query_cost: '0.000000',
-    ...(await logPlace(context)),
+    ...(names.some((name) => name.startsWith('Binlog_snapshot_')) ? await logPlace(context) : {}),
   };
-  const names = server.binlog === undefined ? NAMES : NAMES_WITH_LOG;
   return names.map((name) => [name, String(known[name] ?? (TEXTS.has(name) ? '' : 0))]);
 }

@@ -1,8 +1,8 @@
 /** Row providers for virtual tables. A provider returns records keyed by column name, in scan order. */
 
 import type { ValueOrPromise } from '../../base/index.ts';
-import type { Datum, TableInfo } from '../../engine/index.ts';
-import type { RowPrefilter } from '../catalog/virtual-schema.ts';
+import type { ColumnInfo, Datum, TableInfo } from '../../engine/index.ts';
+import type { PushedFilters } from '../catalog/virtual-schema.ts';
 import type { ServerContext } from '../session/server-context.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
 import type { StatisticsManager } from '../statistics/statistics-manager.ts';
@@ -13,7 +13,10 @@ export interface VirtualContext {
   readonly server: ServerContext;
   readonly catalog: CatalogView;
   readonly statement: StatementContext;
-  readonly mayWant: RowPrefilter;
+  /** A provider may leave out the rows that these filters reject. */
+  readonly filters: PushedFilters;
+  /** The names of the columns that the statement reads. A provider may leave out the others. */
+  readonly selected: ReadonlySet<string>;
   /** The next AUTO_INCREMENT value of a stored table. */
   nextId(table: TableInfo): ValueOrPromise<bigint>;
   /** Table statistics. */
@@ -34,6 +37,25 @@ export type RowProvider = (context: VirtualContext) => ValueOrPromise<Iterable<V
 /** Providers by lower-case table name; tables without one are empty. */
 export type RowProviders = Readonly<Record<string, RowProvider>>;
 
+/** The function that computes each column from the object that a row describes. It returns undefined to omit the value. */
+export type ColumnFunctions<T> = Readonly<Record<string, (item: T, context: VirtualContext) => Datum | undefined>>;
+
+/** Returns a function that builds the record of an object, and computes only the columns that the statement reads. */
+export function rowBuilder<T>(context: VirtualContext, columns: ColumnFunctions<T>): (item: T) => VirtualRow {
+  const selected = [...context.selected].flatMap((name) => {
+    const compute = columns[name];
+    return compute === undefined ? [] : [{ name, compute }];
+  });
+  return (item) => {
+    const row: Record<string, Datum> = {};
+    for (const { name, compute } of selected) {
+      const value = compute(item, context);
+      if (value !== undefined) row[name] = value;
+    }
+    return row;
+  };
+}
+
 /** Returns the value for a NOT NULL column that a provider omits. */
 function emptyValue(typeClass: TableInfo['columns'][number]['type']['class']): Datum {
   switch (typeClass) {
@@ -53,23 +75,20 @@ function emptyValue(typeClass: TableInfo['columns'][number]['type']['class']): D
 }
 
 /**
- * Converts records to rows in column order. ENUM and SET values are given as text. Only the properties for the columns
- * at `offsets` are read, so an expensive one can be a getter.
+ * Converts records to rows with the values of `columns`. ENUM and SET values are given as text. Other properties are not
+ * read, so an expensive one can be a getter.
  */
 export function* orderedRows(
-  info: TableInfo,
+  columns: readonly ColumnInfo[],
   records: Iterable<VirtualRow>,
-  offsets: readonly number[],
 ): Generator<readonly Datum[]> {
-  const wanted = new Set(offsets);
-  const columns = info.columns.map(({ name, type }) => ({
+  const fields = columns.map(({ name, type }) => ({
     name,
     fallback: type.nullable ? null : emptyValue(type.class),
     convert: converter(type),
   }));
   for (const record of records) {
-    yield columns.map(({ name, fallback, convert }, offset) => {
-      if (!wanted.has(offset)) return null;
+    yield fields.map(({ name, fallback, convert }) => {
       const value = record[name];
       return value === undefined ? fallback : convert(value);
     });

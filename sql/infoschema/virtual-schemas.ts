@@ -3,11 +3,10 @@
  * row providers.
  */
 
-import { chain, defined, type ValueOrPromise } from '../../base/index.ts';
-import { type Datum, STOPWORDS, type TableInfo } from '../../engine/index.ts';
-import type { RowPrefilter } from '../catalog/virtual-schema.ts';
+import { chain, defined } from '../../base/index.ts';
+import { STOPWORDS } from '../../engine/index.ts';
+import type { VirtualSchema, VirtualTable } from '../catalog/virtual-schema.ts';
 import type { ServerContext } from '../session/server-context.ts';
-import type { ProgramInfo } from '../statement/program-info.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
 import { accountRows } from './account-rows.ts';
 import type { CatalogView } from './catalog-view.ts';
@@ -39,24 +38,6 @@ import { SYS_TABLES, SysDefinitions, sysRows } from './sys/sys-schema.ts';
 import { threadRows } from './thread-rows.ts';
 import { ttlTables } from './ttl-rows.ts';
 import { orderedRows, type RowProvider, type RowProviders, type VirtualContext } from './virtual-rows.ts';
-
-export interface ComputedTable {
-  readonly info: TableInfo;
-  rows(
-    context: StatementContext,
-    offsets: readonly number[],
-    mayWant: RowPrefilter,
-  ): ValueOrPromise<Iterable<readonly Datum[]>>;
-}
-
-export interface ComputedSchema {
-  readonly name: string;
-  readonly isCaseSensitive?: boolean;
-  /** By lower-case table name. */
-  readonly tables: ReadonlyMap<string, ComputedTable>;
-  readonly views?: ReadonlyMap<string, TableInfo>;
-  readonly programs?: ReadonlyMap<string, ProgramInfo>;
-}
 
 /** A statement may describe a different catalog than the cluster's, as SHOW COLUMNS does for a temporary table. */
 type Describing = StatementContext & { readonly described?: CatalogView | undefined };
@@ -116,11 +97,11 @@ export function createVirtualSchemas(
   server: ServerContext,
   catalog: () => CatalogView,
   tables: Pick<VirtualContext, 'nextId' | 'statistics'>,
-): readonly ComputedSchema[] {
+): readonly VirtualSchema[] {
   const schemas = SCHEMAS.map(([name, , providers], i) => ({
     name,
     tables: new Map(
-      defined(tablesOf[i], 'each schema has its tables')().map((table): [string, ComputedTable] => {
+      defined(tablesOf[i], 'each schema has its tables')().map((table): [string, VirtualTable] => {
         const key = table.name.toLowerCase();
         const provider = providers[key] ?? NO_ROWS;
         return [
@@ -129,11 +110,13 @@ export function createVirtualSchemas(
             get info() {
               return table.info;
             },
-            rows: (statement: Describing, offsets, mayWant) =>
-              chain(
-                provider({ server, catalog: statement.described ?? catalog(), statement, mayWant, ...tables }),
-                (records) => orderedRows(table.info, records, offsets),
-              ),
+            rows: (statement: Describing, offsets, filters) => {
+              const columns = offsets.map((offset) => defined(table.info.columns[offset], 'the table has the column'));
+              const selected = new Set(columns.map((column) => column.name));
+              const described = statement.described ?? catalog();
+              const records = provider({ server, catalog: described, statement, filters, selected, ...tables });
+              return chain(records, (ready) => orderedRows(columns, ready));
+            },
           },
         ];
       }),
@@ -142,7 +125,7 @@ export function createVirtualSchemas(
   return schemas.map((schema) => (schema.name === 'sys' ? withDefinitions(schema) : schema));
 }
 
-function withDefinitions({ name, tables }: ComputedSchema): ComputedSchema {
+function withDefinitions({ name, tables }: VirtualSchema): VirtualSchema {
   return {
     name,
     isCaseSensitive: true,

@@ -180,8 +180,7 @@ export class AccountAccess implements SessionAccess, Holder {
     return (
       isInformationSchema(database) ||
       isReadableByAll(database, table) ||
-      this.tablePrivileges(database, table).size > 0 ||
-      this.rights.onTable(database, table) !== undefined
+      this.#newest().holdsSomethingOn({ database, table, inDatabase: this.inDatabase(database) })
     );
   }
 

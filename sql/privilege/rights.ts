@@ -121,8 +121,14 @@ export class Rights {
     return new Set(held);
   }
 
+  /** Returns whether any privilege applies to the table or to one of its columns. */
+  holdsSomethingOn({ database, table, inDatabase }: TablePlace): boolean {
+    const isInherited = TABLE_PRIVILEGES.some((name) => this.global.has(name) || inDatabase.has(name));
+    return isInherited || this.onTable(database, table) !== undefined;
+  }
+
   columnPrivileges(column: string, where: TablePlace): readonly string[] {
-    if (this.#isAllOnTables) return COLUMN_PRIVILEGES;
+    if (this.#isAllOnTables || COLUMN_PRIVILEGES.every((name) => where.inDatabase.has(name))) return COLUMN_PRIVILEGES;
     const onColumns = this.onTable(where.database, where.table)?.columns;
     const isOnColumn = (name: string): boolean => onColumns?.get(name)?.has(column.toLowerCase()) === true;
     return COLUMN_PRIVILEGES.filter(

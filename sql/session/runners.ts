@@ -30,6 +30,8 @@ export interface StatementRunner {
   runPrepared(prepared: PreparedStatement, parameters: readonly BoundParameter[], answer: Answer): ValueOrPromise<void>;
   /** Runs a query or DDL statement that the server has composed, as part of the current statement. */
   runText(sql: string | Buffer, answer: Answer): ValueOrPromise<void>;
+  /** Like `runText`, for a query that is likely to recur with other literals. It uses the plan cache. */
+  runCachedText(sql: string, answer: Answer): ValueOrPromise<void>;
   /** Calls `run` with information_schema describing `schema`, or the cluster's current schema if it is undefined. */
   describing(schema: CatalogSnapshot | undefined, run: () => ValueOrPromise<void>): ValueOrPromise<void>;
   /** Returns the value of `SELECT expression`. */

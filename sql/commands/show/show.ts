@@ -63,7 +63,7 @@ export function runShow(
   const { what } = statement;
   return what.kind === 'columns' || what.kind === 'index'
     ? describe(session, what.table, text, answer)
-    : chain(readsLog(session, statement, source), () => session.statements.runText(text, answer));
+    : chain(readsLog(session, statement, source), () => session.statements.runCachedText(text, answer));
 }
 
 /**
@@ -92,8 +92,8 @@ function describe(session: Session, { schema, name }: TableName, text: string, a
   const { temporary } = session.plans;
   const isTemporary = temporary?.has(schema?.name ?? session.state.database ?? '', name.name) === true;
   return isTemporary
-    ? session.statements.describing(temporary.catalog.snapshot(), () => session.statements.runText(text, answer))
-    : session.statements.runText(text, answer);
+    ? session.statements.describing(temporary.catalog.snapshot(), () => session.statements.runCachedText(text, answer))
+    : session.statements.runCachedText(text, answer);
 }
 
 interface ShowQuery {

@@ -30,7 +30,8 @@ function partOf(
 ): Expression | undefined {
   const parts = conjuncts(branch).flatMap((part) => {
     if (touches(part, own) && !touches(part, others) && !isVolatile(part)) return [part];
-    const implied = impliedBy(part, own, others);
+    // The caller has tried the branch as a whole. Trying it again would double the work for each level of nested ORs.
+    const implied = part === branch ? undefined : impliedBy(part, own, others);
     return implied === undefined ? [] : [implied];
   });
   if (parts.length === 0) return undefined;

@@ -1,0 +1,73 @@
+/** The rows of information_schema.COLUMNS. */
+
+import type { ColumnInfo, FieldType, TableInfo } from '../../engine/index.ts';
+import { typeText } from '../ddl/show-create.ts';
+import { isViewValid } from '../ddl/view-references.ts';
+import { columnInZone } from '../table/zoned-default.ts';
+import { characterLengths, columnKey, defaultText, escapedText, extraText, numericPrecision } from './column-text.ts';
+import { passing } from './name-index.ts';
+import { type ColumnFunctions, rowBuilder, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
+import { findTable, wantedTables } from './wanted-tables.ts';
+
+interface DescribedColumn {
+  readonly schema: string;
+  readonly table: TableInfo;
+  readonly column: ColumnInfo;
+  readonly name: string;
+  readonly type: FieldType;
+  /** Counts from 1, and includes the columns that the account may not see. */
+  readonly position: number;
+  readonly privileges: readonly string[];
+}
+
+function hasFraction({ name }: FieldType): boolean {
+  return name === 'datetime' || name === 'timestamp' || name === 'time';
+}
+
+function isText(type: FieldType): boolean {
+  return type.class === 'string' || type.class === 'enum' || type.class === 'set';
+}
+
+const COLUMNS: ColumnFunctions<DescribedColumn> = {
+  TABLE_CATALOG: () => 'def',
+  TABLE_SCHEMA: ({ schema }) => schema,
+  TABLE_NAME: ({ table }) => table.name,
+  COLUMN_NAME: ({ name }) => name,
+  ORDINAL_POSITION: ({ position }) => position,
+  COLUMN_DEFAULT: ({ column }, { statement }) => defaultText(columnInZone(column, statement.evaluation.timeZone)),
+  IS_NULLABLE: ({ type }) => (type.nullable ? 'YES' : 'NO'),
+  DATA_TYPE: ({ column, type }) => type.geometry?.kind ?? column.declaredType ?? type.name,
+  CHARACTER_MAXIMUM_LENGTH: ({ type }) => characterLengths(type)[0],
+  CHARACTER_OCTET_LENGTH: ({ type }) => characterLengths(type)[1],
+  NUMERIC_PRECISION: ({ type }) => numericPrecision(type)[0],
+  NUMERIC_SCALE: ({ type }) => numericPrecision(type)[1],
+  DATETIME_PRECISION: ({ type }) => (hasFraction(type) ? Math.max(type.scale, 0) : null),
+  CHARACTER_SET_NAME: ({ type }) => (isText(type) ? type.charset.name : null),
+  COLLATION_NAME: ({ type }) => (isText(type) ? type.collation.name : null),
+  COLUMN_TYPE: ({ column, type }) => type.geometry?.kind ?? column.declaredType ?? typeText(type),
+  COLUMN_KEY: ({ table, column }) => columnKey(table, column),
+  EXTRA: ({ column }) => extraText(column),
+  PRIVILEGES: ({ privileges }) => privileges.join(',').toLowerCase(),
+  COLUMN_COMMENT: ({ column }) => column.comment,
+  GENERATION_EXPRESSION: ({ column }) => escapedText(column.generated?.text ?? ''),
+  SRS_ID: ({ type }) => type.geometry?.srid ?? null,
+};
+
+export function* columns(context: VirtualContext): Generator<VirtualRow> {
+  const rowOf = rowBuilder(context, COLUMNS);
+  const filters = context.filters('COLUMN_NAME');
+  for (const { schema, table, isVirtual } of wantedTables(context)) {
+    const mayBeBroken = table.view !== undefined && !isVirtual;
+    if (mayBeBroken && !isViewValid(table, schema, (...place) => findTable(context, ...place))) continue;
+    const visible: DescribedColumn[] = [];
+    let position = 0;
+    for (const column of table.columns) {
+      if (column.state !== 'public' || column.isIndexExpression === true || (isVirtual && column.invisible)) continue;
+      position++;
+      const { name, type } = column;
+      const privileges = context.statement.access.columnPrivileges(schema, table.name, name);
+      if (privileges.length > 0) visible.push({ schema, table, column, name, type, position, privileges });
+    }
+    for (const column of passing(visible, filters)) yield rowOf(column);
+  }
+}

@@ -1,0 +1,118 @@
+/** Lists the schemas and tables that a scan of a system table must visit, according to its pushed-down filters. */
+
+import type { IndexInfo, TableInfo } from '../../engine/index.ts';
+import type { StatementAccess } from '../statement/statement-access.ts';
+import type { CatalogView } from './catalog-view.ts';
+import { NameIndex } from './name-index.ts';
+import type { VirtualContext } from './virtual-rows.ts';
+
+export interface Located {
+  readonly schema: string;
+  readonly table: TableInfo;
+  readonly isVirtual: boolean;
+}
+
+export interface ListedSchema {
+  readonly name: string;
+  readonly isVirtual: boolean;
+  /** Returns the index of its public tables and views. */
+  tables(): NameIndex<TableInfo>;
+}
+
+/** The columns of a system table, in upper case, that hold the schema and the name of the table that a row belongs to. */
+export interface NameColumns {
+  readonly schema: readonly string[];
+  readonly table: string;
+}
+
+export type Visibility = Pick<StatementAccess, 'seesDatabase' | 'seesTable'>;
+
+const USUAL_COLUMNS: NameColumns = { schema: ['TABLE_SCHEMA', 'CONSTRAINT_SCHEMA'], table: 'TABLE_NAME' };
+
+/** A catalog never changes, and its versions share the table maps of the databases that are the same in both. */
+const schemaIndexes = new WeakMap<CatalogView, NameIndex<ListedSchema>>();
+const tableIndexes = new WeakMap<object, NameIndex<TableInfo>>();
+
+function indexOf<K extends object, T extends { readonly name: string }>(
+  indexes: WeakMap<K, NameIndex<T>>,
+  key: K,
+  items: () => readonly T[],
+): NameIndex<T> {
+  const index = indexes.get(key) ?? new NameIndex(items());
+  indexes.set(key, index);
+  return index;
+}
+
+function listSchemas({ databases, virtualSchemas }: CatalogView): ListedSchema[] {
+  const stored = [...databases].map(([name, { tables }]): ListedSchema => {
+    const list = (): TableInfo[] => [...tables.values()].filter(({ state }) => state === 'public');
+    return { name, isVirtual: false, tables: () => indexOf(tableIndexes, tables, list) };
+  });
+  const virtual = [...virtualSchemas.values()].map((schema): ListedSchema => {
+    const list = (): TableInfo[] => [
+      ...[...schema.tables.values()].map(({ info }) => info),
+      ...(schema.views?.values() ?? []),
+    ];
+    return { name: schema.name, isVirtual: true, tables: () => indexOf(tableIndexes, schema, list) };
+  });
+  return [...stored, ...virtual];
+}
+
+/** Returns the visible schemas whose names pass the filters on `columns`, ordered by name. */
+export function wantedSchemas(
+  { catalog, filters }: VirtualContext,
+  columns: readonly string[],
+  isVisible: (schema: string) => boolean,
+): readonly ListedSchema[] {
+  return indexOf(schemaIndexes, catalog, () => listSchemas(catalog)).matching(columns.flatMap(filters), isVisible);
+}
+
+function* listTables(
+  context: VirtualContext,
+  schemas: readonly ListedSchema[],
+  columns: NameColumns,
+  access: Visibility,
+): Generator<Located> {
+  const filters = context.filters(columns.table);
+  for (const { name: schema, isVirtual, tables } of schemas) {
+    const isVisible = (name: string): boolean => access.seesTable(schema, name);
+    for (const table of tables().matching(filters, isVisible)) yield { schema, table, isVirtual };
+  }
+}
+
+/** Returns the tables and views that pass the filters and that the account may see, ordered by schema and name. */
+export function wantedTables(context: VirtualContext, columns = USUAL_COLUMNS): Generator<Located> {
+  const { access } = context.statement;
+  const schemas = wantedSchemas(context, columns.schema, (name) => access.seesDatabase(name));
+  return listTables(context, schemas, columns, access);
+}
+
+/** Like `wantedTables`, without the system schemas. */
+export function storedTables(
+  context: VirtualContext,
+  columns = USUAL_COLUMNS,
+  access: Visibility = context.statement.access,
+): Generator<Located> {
+  const schemas = wantedSchemas(context, columns.schema, (name) => access.seesDatabase(name));
+  return listTables(
+    context,
+    schemas.filter(({ isVirtual }) => !isVirtual),
+    columns,
+    access,
+  );
+}
+
+export function findTable({ catalog }: VirtualContext, database: string, name: string): TableInfo | undefined {
+  const computed = catalog.virtualSchemas.get(database.toLowerCase());
+  return (
+    catalog.databases.get(database)?.tables.get(name) ??
+    computed?.tables.get(name.toLowerCase())?.info ??
+    computed?.views?.get(name)
+  );
+}
+
+/** Returns the public indexes, the primary key first. */
+export function indexesOf(table: TableInfo): readonly IndexInfo[] {
+  const indexes = table.indexes.filter(({ state }) => state === 'public');
+  return [...indexes.filter(({ primary }) => primary), ...indexes.filter(({ primary }) => !primary)];
+}
