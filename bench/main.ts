@@ -16,6 +16,7 @@ import { runEmbedded } from './embedded/main.ts';
 import { runFollowers } from './followers/main.ts';
 import { runGrowth } from './growth/main.ts';
 import { runImport } from './import/main.ts';
+import { runIntrospection } from './introspection/main.ts';
 import { runLoad } from './load/main.ts';
 import { runMigrate } from './migrate/main.ts';
 import { runNeighbours } from './neighbours/main.ts';
@@ -49,6 +50,7 @@ const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<n
   followers: runFollowers,
   growth: runGrowth,
   import: runImport,
+  introspection: runIntrospection,
   load: runLoad,
   migrate: runMigrate,
   neighbours: runNeighbours,
