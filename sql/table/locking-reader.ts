@@ -130,12 +130,12 @@ export class LockingReader implements Reader {
       const existing = found.size === keys.length ? keys : keys.filter((key) => found.has(key));
       const missing = found.size === keys.length ? [] : keys.filter((key) => !found.has(key));
       const lockMissing = (): ValueOrPromise<boolean> => this.#lockKeys(missing, () => false, ts);
-      const locked = chain(this.#claim(existing, ts), (isUnchanged) => isUnchanged && lockMissing());
+      const locked = chain(this.#claim(existing, found, ts), (isUnchanged) => isUnchanged && lockMissing());
       return chain(locked, (isUnchanged) => (isUnchanged ? found : this.claimAll(keys, maxBytes)));
     });
   }
 
-  #claim(keys: readonly Key[], forUpdateTs: Ts): ValueOrPromise<boolean> {
+  #claim(keys: readonly Key[], readValues: ReadonlyMap<Key, Uint8Array>, forUpdateTs: Ts): ValueOrPromise<boolean> {
     const { transaction, hasSharedLocks } = this.#locks;
     const isShared = this.mode === 'shared';
     const changed = (error: unknown): ValueOrPromise<boolean> => {
@@ -144,7 +144,8 @@ export class LockingReader implements Reader {
       return chain(this.#locks.advanceToNow(), () => false);
     };
     try {
-      const taken = transaction.lockKeys(keys, { forUpdateTs, waitTimeoutMs: this.#waitTimeoutMs, isShared });
+      const waitTimeoutMs = this.#waitTimeoutMs;
+      const taken = transaction.lockKeys(keys, { forUpdateTs, waitTimeoutMs, isShared, readValues });
       return taken instanceof Promise ? taken.then(() => true, changed) : true;
     } catch (error) {
       return changed(error);

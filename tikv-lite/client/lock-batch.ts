@@ -20,11 +20,15 @@ export function lockBatchAt(
   from: number,
   isSingle: (key: Key) => boolean,
 ): readonly Key[] {
-  const run = new Set<Key>();
-  for (let i = from; i < keys.length && run.size < MAX_RUN_KEYS; i++) {
+  const run: Key[] = [];
+  /** While the keys ascend, none can be a duplicate. */
+  let seen: Set<Key> | undefined;
+  for (let i = from; i < keys.length && run.length < MAX_RUN_KEYS; i++) {
     const key = keys[i]!;
-    if (isSingle(key) || run.has(key) || !rangeContains(range, key)) break;
-    run.add(key);
+    if (seen === undefined && i > from && key <= keys[i - 1]!) seen = new Set(run);
+    if (isSingle(key) || seen?.has(key) === true || !rangeContains(range, key)) break;
+    run.push(key);
+    seen?.add(key);
   }
-  return [...run];
+  return run;
 }

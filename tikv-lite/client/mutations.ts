@@ -59,6 +59,27 @@ export async function manyMutationsOf(writes: Writes, yieldPoint: YieldPoint): P
   return new PackedMutations(writes, packed, await packed.entriesInOrder(yieldPoint));
 }
 
+/** Presents the sorted mutations of a transaction with few keys, but much data, like those of a large one. */
+export function asMany(mutations: readonly Mutation[]): ManyMutations {
+  return {
+    length: mutations.length,
+    slice: (from, to) => mutations.slice(from, to),
+    keys: (from, to) => lockingKeys(mutations.slice(from, to)),
+    endOfPiece: (from, maxKeys, maxBytes) =>
+      endOfPiece(from, Math.min(mutations.length, from + maxKeys), maxBytes, (at) => mutations[at]!.value?.length ?? 0),
+  };
+}
+
+/** Returns the end of the values from `from` on that fit into `maxBytes`. At least one is included. */
+function endOfPiece(from: number, limit: number, maxBytes: number, lengthAt: (at: number) => number): number {
+  let end = from;
+  for (let bytes = 0; end < limit; end++) {
+    bytes += lengthAt(end);
+    if (bytes > maxBytes && end > from) break;
+  }
+  return end;
+}
+
 /** Records the next slice of locked keys, and returns whether it was the last. */
 function noteLocked(packed: PackedWrites, rest: MapIterator<Key>): boolean {
   let count = 0;
@@ -100,9 +121,9 @@ class SortedMutations implements ManyMutations {
     return lockingKeys(this.slice(from, to));
   }
 
-  /** Ignores the byte limit, because unpacked buffers are small. */
-  endOfPiece(from: number, maxKeys: number): number {
-    return Math.min(this.length, from + maxKeys);
+  endOfPiece(from: number, maxKeys: number, maxBytes: number): number {
+    const lengthAt = (at: number): number => this.#writes.buffer.get(this.#keys[at]!)?.value?.length ?? 0;
+    return endOfPiece(from, Math.min(this.length, from + maxKeys), maxBytes, lengthAt);
   }
 }
 
@@ -149,12 +170,7 @@ class PackedMutations implements ManyMutations {
 
   endOfPiece(from: number, maxKeys: number, maxBytes: number): number {
     const limit = Math.min(this.length, from + maxKeys);
-    let end = from;
-    for (let bytes = 0; end < limit; end++) {
-      bytes += this.#packed.valueLengthOf(this.#order[end]!);
-      if (bytes > maxBytes && end > from) break;
-    }
-    return end;
+    return endOfPiece(from, limit, maxBytes, (at) => this.#packed.valueLengthOf(this.#order[at]!));
   }
 }
 

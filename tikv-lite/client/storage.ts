@@ -542,6 +542,8 @@ export interface LockOptions {
    * fails after a wait for a range lock, whose holder may have changed those keys.
    */
   readonly failsIfChanged?: boolean;
+  /** The values that the caller has read at `forUpdateTs`. They save a read if the keys are locked again. */
+  readonly readValues?: ReadonlyMap<Key, Uint8Array> | undefined;
   /** 'key-exists' when a committed value exists (INSERT's duplicate check). */
   readonly shouldNotExist?: boolean;
   /** With `returnValues`: a key without a committed value is neither locked nor listed in `locked`. */

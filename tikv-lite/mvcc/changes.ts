@@ -72,6 +72,8 @@ export class Changes {
   sizeBytes = 0;
   /** The newest timestamp among the versions and statuses. */
   newestTs = NO_TS;
+  /** Every version and status is the newest of its key, so a greater timestamp would lead to the same operations. */
+  isNewest = true;
   readonly #space: RecordAllocator | undefined;
   /** Operations that only copy what `d` holds into the history. */
   #copies: WriteOperation[] | undefined;
@@ -124,6 +126,7 @@ export class Changes {
       const record = encodeVersion(version);
       this.#put(historyKeyOf(escaped, record), record);
       this.#grow(key, version.commitTs, undefined);
+      this.isNewest = false;
       return;
     }
     this.#copies ??= [];
@@ -226,6 +229,7 @@ export class Changes {
     }
     const known = newestStatusOf(newest);
     if (known === undefined || known.ts < status.ts) this.#put(dataKey(key), withStatus(newest, status));
+    else this.isNewest = false;
   }
 
   /** Garbage collection scans only `h` and `s`, so it would miss a deletion that has no older version. */

@@ -51,6 +51,8 @@ export interface Lock {
   readonly isPersisted?: boolean | undefined;
   /** An in-memory lock of a one-phase commit in flight. It has no transaction state of its own. */
   readonly isGuard?: boolean | undefined;
+  /** Some versions of the guard's transaction are visible already, so no read may return an older one on its keys. */
+  readonly isPartlyApplied?: boolean | undefined;
 }
 
 const KINDS: readonly LockKind[] = ['put', 'delete', 'lock', 'pessimistic'];

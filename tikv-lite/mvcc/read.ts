@@ -51,7 +51,7 @@ export function blocksRead(lock: Lock, key: Key, ts: Ts, bypass: ReadonlySet<Ts>
   if (lock.kind === 'lock' || lock.kind === 'pessimistic') return false;
   if (lock.startTs > ts || lock.minCommitTs > ts) return false;
   if (bypass?.has(lock.startTs) === true) return false;
-  return !(ts === MAX_TS && key === lock.primary && !usesAsyncCommit(lock));
+  return lock.isPartlyApplied === true || !(ts === MAX_TS && key === lock.primary && !usesAsyncCommit(lock));
 }
 
 /** The `d` records of keys, without blocking on a slow disk. */

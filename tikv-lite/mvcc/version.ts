@@ -27,6 +27,10 @@ const KIND_PUT = 1;
 export const COMMIT_AT = 1;
 const START_AT = 9;
 const HEADER = 17;
+/** The offset of the newest status in a data record that has one. */
+export const NEWEST_STATUS_AT = HEADER;
+/** The offset of the commit_ts in a status record. */
+export const STATUS_COMMIT_AT = 1;
 const STATUS_BYTES = 8;
 const ORDER_BYTES = 6;
 const VERSION_KINDS: readonly VersionKind[] = ['none', 'put', 'delete'];
@@ -190,13 +194,18 @@ export interface TransactionStatus {
 export function encodeStatus(status: TransactionStatus): Uint8Array {
   const bytes = sharedAllocator.take(9);
   bytes[0] = STATUS_KINDS.indexOf(status.kind);
-  writeTs(bytes, 1, status.commitTs);
+  writeTs(bytes, STATUS_COMMIT_AT, status.commitTs);
   return bytes;
 }
 
 export function decodeStatus(bytes: Uint8Array): TransactionStatus {
   assert(bytes.length === 9, 'length of a status record');
-  return { kind: STATUS_KINDS[bytes[0]!]!, commitTs: readTs(bytes, 1) };
+  return { kind: STATUS_KINDS[bytes[0]!]!, commitTs: readTs(bytes, STATUS_COMMIT_AT) };
+}
+
+/** Returns whether the status record that begins at `at` is that of a lock-only commit. */
+export function isLockStatusAt(bytes: Uint8Array, at: number): boolean {
+  return STATUS_KINDS[bytes[at]!] === 'lock';
 }
 
 /** Returns the offset of the value in a record that begins with `flags`. */

@@ -7,6 +7,7 @@
 import { reportIfBug } from '../../base/index.ts';
 import { checkpointItems, type RegionCheckpoint } from './checkpoint.ts';
 import type { CompletedCheckpoint } from './checkpoint-scope.ts';
+import type { GradualWrites } from './gradual-writes.ts';
 import type { LogItem } from './log/log-items.ts';
 
 /** Log items that must be written in one group, with their completion callbacks. */
@@ -19,6 +20,7 @@ export interface GroupPart {
 
 /** What a checkpoint needs of the store. */
 export interface CheckpointHost {
+  readonly gradualWrites: Pick<GradualWrites, 'whenApplied'>;
   /** Returns the current state of every replica, and the tombstones of removed ones. */
   captureReplicas(): readonly RegionCheckpoint[];
   /** Resolves when everything applied before the call survives a power cut. */
@@ -66,7 +68,7 @@ export class Checkpointer {
   }
 
   async #make(): Promise<void> {
-    const captured = this.#host.captureReplicas();
+    const captured = await this.#host.gradualWrites.whenApplied(() => this.#host.captureReplicas());
     await this.#host.flushEngine();
     await new Promise<void>((written, failed) => {
       const items = (): readonly LogItem[] => {

@@ -6,7 +6,15 @@
  * commands see admin-codec. An empty entry is the leader's no-op.
  */
 
-import { ByteReader, type Key, type KeyRange, uvarintLength, writeBinary, writeUvarint } from '../../base/index.ts';
+import {
+  ByteReader,
+  bufferOver,
+  type Key,
+  type KeyRange,
+  uvarintLength,
+  writeBinary,
+  writeUvarint,
+} from '../../base/index.ts';
 import type { Entry } from '../../raft/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
 import { keyCountOf, OPERATION_PUT, readSortedBatches } from '../kv/sorted-batch.ts';
@@ -18,11 +26,17 @@ import {
   PREPARE_MERGE_CODE,
   readAdminCommand,
 } from './admin-codec.ts';
+import type { EntryParts } from './region-kv.ts';
 
 export type RegionCommand =
   | { readonly kind: 'write'; readonly epochVersion: number; readonly operations: readonly WriteOperation[] }
   | { readonly kind: 'destroy-range'; readonly epochVersion: number; readonly range: KeyRange }
   | AdminCommand;
+
+/** A command as its proposer has it. In the log, a gradual write is an ordinary write. */
+export type ProposedCommand =
+  | RegionCommand
+  | { readonly kind: 'gradual-write'; readonly epochVersion: number; readonly entry: EntryParts };
 
 export const FORMAT_VERSION = 1;
 const KIND_WRITE = 1;
@@ -30,6 +44,8 @@ const KIND_DESTROY_RANGE = 2;
 const OPERATION_DELETE = 0;
 /** With fewer operations, decoding them as sorted batches does not pay off. */
 const MIN_SORTED_OPERATIONS = 128;
+/** The engine may keep a reference to a longer value. It copies shorter ones. */
+const MAX_SHARED_VALUE_BYTES = 2048;
 
 function putKey(buffer: Buffer, at: number, key: Key): number {
   const start = writeUvarint(buffer, at, key.length);
@@ -71,6 +87,55 @@ export function encodeWrite(epochVersion: number, operations: readonly WriteOper
   return buffer;
 }
 
+/** Returns a reader at the operation count of an encoded write. */
+function bodyOf(write: Buffer): ByteReader {
+  const reader = new ByteReader(write).skip(2);
+  reader.uvarintNumber();
+  return reader;
+}
+
+/** Joins results of `encodeWrite` into one entry. */
+export function joinWrites(epochVersion: number, writes: readonly Buffer[]): Buffer {
+  if (writes.length === 1) return writes[0]!;
+  let count = 0;
+  const bodies = writes.map((write) => {
+    const reader = bodyOf(write);
+    count += reader.uvarintNumber();
+    return write.subarray(reader.position);
+  });
+  const header = Buffer.from([FORMAT_VERSION, KIND_WRITE]);
+  const numbers = Buffer.allocUnsafe(uvarintLength(epochVersion) + uvarintLength(count));
+  writeUvarint(numbers, writeUvarint(numbers, 0, epochVersion), count);
+  return Buffer.concat([header, numbers, ...bodies]);
+}
+
+/** Calls `visit` with the offsets of the key and the value of each put in a result of `encodeWrite`. */
+export function forEachPut(write: Buffer, visit: (keyAt: number, valueAt: number) => void): void {
+  const reader = bodyOf(write);
+  for (let left = reader.uvarintNumber(); left > 0; left--) {
+    const kind = reader.u8();
+    const keyBytes = reader.uvarintNumber();
+    const keyAt = reader.position;
+    reader.skip(keyBytes);
+    if (kind !== OPERATION_PUT) continue;
+    const valueBytes = reader.uvarintNumber();
+    visit(keyAt, reader.position);
+    reader.skip(valueBytes);
+  }
+}
+
+/**
+ * Decodes a result of `encodeWrite`. Values are views of it, unless the engine could keep them and thereby pin much more
+ * memory than they need.
+ */
+export function operationsOf(write: Buffer): WriteOperation[] {
+  const { buffer, byteOffset } = write;
+  return decodeOperations(bodyOf(write), write, (at, length) => {
+    const view = bufferOver(buffer, byteOffset + at, length);
+    return length <= MAX_SHARED_VALUE_BYTES || 2 * length > write.length ? view : Buffer.from(view);
+  });
+}
+
 export function encodeDestroyRange(epochVersion: number, range: KeyRange): Buffer {
   const end = range.end ?? ('' as Key);
   const buffer = Buffer.allocUnsafe(
@@ -105,8 +170,10 @@ export function decodeCommand(data: Uint8Array): RegionCommand {
   const kind = reader.u8();
   const epochVersion = reader.uvarintNumber();
   switch (kind) {
-    case KIND_WRITE:
-      return { kind: 'write', epochVersion, operations: decodeOperations(reader, data) };
+    case KIND_WRITE: {
+      const copy = (at: number, length: number): Buffer => Buffer.from(data.subarray(at, at + length));
+      return { kind: 'write', epochVersion, operations: decodeOperations(reader, data, copy) };
+    }
     case KIND_DESTROY_RANGE: {
       const start = reader.key();
       const end = reader.key();
@@ -124,7 +191,11 @@ export function decodeCommand(data: Uint8Array): RegionCommand {
  * An entry that only puts ascending keys into the data column family holds first versions with one commit_ts, because
  * replacing a version or a lock touches other families. It is decoded as sorted batches, which are cheaper to apply.
  */
-function decodeOperations(reader: ByteReader, data: Uint8Array): WriteOperation[] {
+function decodeOperations(
+  reader: ByteReader,
+  data: Uint8Array,
+  valueAt: (at: number, length: number) => Buffer,
+): WriteOperation[] {
   const count = reader.uvarintNumber();
   if (count >= MIN_SORTED_OPERATIONS) {
     const encoded = Buffer.from(data.buffer, data.byteOffset + reader.position, reader.remaining);
@@ -135,8 +206,12 @@ function decodeOperations(reader: ByteReader, data: Uint8Array): WriteOperation[
   for (let i = 0; i < count; i++) {
     const kind = reader.u8();
     const key = reader.key();
-    if (kind === OPERATION_PUT) operations.push({ kind: 'put', key, value: Buffer.from(reader.sizedBytes()) });
-    else operations.push({ kind: 'delete', key });
+    if (kind !== OPERATION_PUT) {
+      operations.push({ kind: 'delete', key });
+      continue;
+    }
+    const length = reader.uvarintNumber();
+    operations.push({ kind: 'put', key, value: valueAt(reader.skip(length).position - length, length) });
   }
   return operations;
 }

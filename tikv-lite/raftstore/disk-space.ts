@@ -5,7 +5,7 @@
 
 import { type Env, recoverWith } from '../../base/index.ts';
 import type { KvEngine, KvEngineState } from '../kv/kv-engine.ts';
-import type { RegionCommand } from './command-codec.ts';
+import type { ProposedCommand } from './command-codec.ts';
 import { MAX_ENTRY_BYTES, MIN_FREE_DISK_BYTES, SPACE_CHECK_MS } from './limits.ts';
 import type { RaftLog } from './log/raft-log.ts';
 
@@ -16,7 +16,7 @@ const CATALOG = /^[a-z]m/;
  * Returns whether a command may free space, and so is accepted on a full disk if it fits into the log. An engine that
  * rejects writes buffers small ones until it recovers, but cannot destroy ranges.
  */
-export function makesRoom(command: RegionCommand, engine: KvEngineState): boolean {
+export function makesRoom(command: ProposedCommand, engine: KvEngineState): boolean {
   if (command.kind === 'destroy-range') return engine === 'open';
   return command.kind === 'write' && command.operations.every(({ key }) => CATALOG.test(key));
 }

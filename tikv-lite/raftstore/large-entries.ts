@@ -15,6 +15,11 @@ export function hasLargeEntry(entries: readonly Entry[]): boolean {
   return false;
 }
 
+/** Returns the size limit of entries. If the support for large ones is not known yet, it starts the lookup and assumes it. */
+export function expectedEntryLimit(ordinaryBytes: number, support: LargeEntrySupport | undefined): number {
+  return support === undefined || support() === false ? ordinaryBytes : MAX_LARGE_ENTRY_BYTES;
+}
+
 /** Returns why an entry of this size cannot be proposed. Up to `ordinaryBytes`, every store accepts it. */
 export function refusalBySize(
   entryBytes: number,

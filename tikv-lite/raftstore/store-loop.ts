@@ -17,6 +17,7 @@ import type { GroupPart } from './checkpointer.ts';
 import { CommitBroadcast } from './commit-broadcast.ts';
 import { DiskSpace } from './disk-space.ts';
 import type { FlowControl } from './flow-control.ts';
+import { GradualWrites } from './gradual-writes.ts';
 import { afterGroupCommitDelay } from './group-commit.ts';
 import { hasLargeEntry } from './large-entries.ts';
 import { LARGE_ENTRY_MS, MAX_ENGINE_PENDING_BYTES, MAX_ROUNDS_PER_ITERATION } from './limits.ts';
@@ -73,6 +74,7 @@ const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
 
 export class StoreLoop<P extends LoopPeer> {
   readonly room: WriteBackpressure;
+  readonly gradualWrites: GradualWrites;
   readonly #host: LoopHost<P>;
   readonly #space: DiskSpace;
   readonly #commitBroadcast: CommitBroadcast<P>;
@@ -102,6 +104,7 @@ export class StoreLoop<P extends LoopPeer> {
   constructor(host: LoopHost<P>) {
     this.#host = host;
     this.room = new WriteBackpressure(host.engine, host.env.timers);
+    this.gradualWrites = new GradualWrites(host.env.timers, (batch) => this.guard(() => this.#commit(batch)));
     this.#commitBroadcast = new CommitBroadcast(host.env.timers, (peer) => this.wake(peer));
     this.#space = new DiskSpace({
       env: host.env,
@@ -157,7 +160,7 @@ export class StoreLoop<P extends LoopPeer> {
 
   /** The engine holds what is applied. */
   get isSettled(): boolean {
-    return this.#resumeWith === undefined && this.#destroying.size === 0;
+    return this.#resumeWith === undefined && this.#destroying.size === 0 && !this.gradualWrites.arePending;
   }
 
   /** Adds a replica to the loop. */

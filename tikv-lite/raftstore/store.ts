@@ -36,13 +36,14 @@ import {
 } from './checkpoint-scope.ts';
 import { Checkpointer, type CheckpointHost, type GroupPart } from './checkpointer.ts';
 import { clearRegionData } from './clear-data.ts';
-import type { RegionCommand } from './command-codec.ts';
+import type { ProposedCommand } from './command-codec.ts';
 import { ConsistencyChecker } from './consistency/consistency-checker.ts';
 import { DivergedReplicas } from './consistency/diverged-replicas.ts';
 import { makesRoom } from './disk-space.ts';
 import { FlowControl, type ProposalLoad, type Refusal } from './flow-control.ts';
+import type { GradualWrites } from './gradual-writes.ts';
 import { IdleCheckpoint } from './idle-checkpoint.ts';
-import { type LargeEntrySupport, refusalBySize } from './large-entries.ts';
+import { expectedEntryLimit, type LargeEntrySupport, refusalBySize } from './large-entries.ts';
 import {
   MAX_CACHED_LARGE_BYTES,
   MAX_CACHED_LOG_BYTES,
@@ -759,7 +760,7 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
     this.consistency.close();
     this.#loop.schedule();
     while (this.#loop.failure === undefined && this.#isBusy()) await this.#loop.nextIdle();
-    await this.#checkpointer.settled();
+    await this.gradualWrites.whenApplied(() => this.#checkpointer.settled());
     if (this.#loop.failure === undefined && this.engine.state === 'open') await this.#checkpointAtEnd();
     this.#sender.close();
     this.#loop.close();
@@ -774,13 +775,12 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
     return false;
   }
 
-  refusal(region: Region, entryBytes: number, load: ProposalLoad, command: RegionCommand): Refusal | undefined {
+  refusal(region: Region, entryBytes: number, load: ProposalLoad, command: ProposedCommand): Refusal | undefined {
     const { failure } = this.#loop;
     if (failure !== undefined) return { kind: 'store-failed', message: failure };
     if (this.#isClosed) return { kind: 'store-failed', message: 'the store is closing' };
     if (this.engine.state === 'damaged') return { kind: 'store-failed', message: DAMAGED };
-    const ordinaryBytes = Math.min(MAX_ENTRY_BYTES, this.#log.maxEntryBytes);
-    const tooLarge = refusalBySize(entryBytes, ordinaryBytes, this.#parts.largeEntries);
+    const tooLarge = refusalBySize(entryBytes, this.#ordinaryEntryBytes(), this.#parts.largeEntries);
     if (tooLarge !== undefined) return tooLarge;
     const full = this.#loop.spaceProblem ?? this.health.fullFollowersProblem(region);
     const isHelp = makesRoom(command, this.engine.state) && entryBytes <= this.#log.roomBytes / 8;
@@ -788,6 +788,19 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
     if (!this.health.hasMajorityWithSpace(region)) return { kind: 'disk-full', message: full };
     // The client retries while another replica takes over.
     return { kind: 'server-is-busy', message: full, details: { backOffMs: TICK_MS } };
+  }
+
+  /** Returns the size up to which every store accepts an entry. */
+  #ordinaryEntryBytes(): number {
+    return Math.min(MAX_ENTRY_BYTES, this.#log.maxEntryBytes);
+  }
+
+  maxEntryBytes(): number {
+    return expectedEntryLimit(this.#ordinaryEntryBytes(), this.#parts.largeEntries);
+  }
+
+  get gradualWrites(): GradualWrites {
+    return this.#loop.gradualWrites;
   }
 
   untilRoomForMany(): Promise<void> | undefined {

@@ -26,7 +26,8 @@ export function noteTimestamps(engine: MemoryEngine, ts: Ts): void {
 
 /** Copies the store's applied data into memory. Unapplied proposals are omitted, since they were never acknowledged. */
 export async function copyInMemory({ node, pd }: Pick<LoneStore, 'node' | 'pd'>): Promise<MemoryEngine> {
-  const data = node.store.engine.snapshot();
+  const { store } = node;
+  const data = await store.gradualWrites.whenApplied(() => store.engine.snapshot());
   const copy = new MemoryEngine();
   try {
     await copyData(data, copy);

@@ -3,7 +3,7 @@
  * committed transactions.
  */
 
-import type { Clock, Ts } from '../../base/index.ts';
+import type { Clock, Ts, ValueOrPromise } from '../../base/index.ts';
 import { MaxTs } from '../mvcc/max-ts.ts';
 import { CommittedTransactions } from './committed-transactions.ts';
 import { DeadlockDetector } from './deadlock.ts';
@@ -23,8 +23,17 @@ export class ConcurrencyManager {
   readonly pushed = new PushedTransactions();
   /** Measures how long requests have waited. Optional. */
   readonly clock: Clock | undefined;
+  /** Settles when the last large one-phase commit has ended. */
+  #largeCommits: Promise<unknown> = Promise.resolve();
 
   constructor(clock?: Clock) {
     this.clock = clock;
+  }
+
+  /** Runs large one-phase commits in order of arrival, because each holds its whole Raft entry in memory. */
+  oneLargeCommitAtATime<T>(commit: () => ValueOrPromise<T>): Promise<T> {
+    const result = this.#largeCommits.then(commit);
+    this.#largeCommits = Promise.allSettled([result]);
+    return result;
   }
 }

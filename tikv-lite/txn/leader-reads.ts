@@ -291,7 +291,7 @@ function isHere<T>(value: ValueOrPromise<T>): value is T {
   return !isPromise(value);
 }
 
-/** A one-phase commit in flight is not acknowledged yet: the latest version is the one before it. */
+/** Until a one-phase commit becomes visible, it is not acknowledged, and the latest version is the one before it. */
 function blocksLatest(key: Key, lock: Lock): boolean {
-  return lock.isGuard !== true && blocksRead(lock, key, MAX_TS, undefined);
+  return (lock.isGuard !== true || lock.isPartlyApplied === true) && blocksRead(lock, key, MAX_TS, undefined);
 }

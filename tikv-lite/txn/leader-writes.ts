@@ -9,14 +9,14 @@
  * is then notified, and decides which requests it can still serve.
  */
 
-import { chain, isPromise, type Key, type Timers, type ValueOrPromise, yieldNow } from '../../base/index.ts';
+import { assert, chain, isPromise, type Key, type Timers, type ValueOrPromise, yieldNow } from '../../base/index.ts';
 import type { KvReader, WriteOperation } from '../kv/kv-engine.ts';
 import type { Changes } from '../mvcc/changes.ts';
 import type { CommandResult } from '../mvcc/commands/commit.ts';
 import type { PessimisticLockResult } from '../mvcc/commands/pessimistic-lock.ts';
 import { fetchNewest } from '../mvcc/read.ts';
 import { MANY_KEYS, type MvccReader, type NewestRecords, runCommand } from '../mvcc/reader.ts';
-import { RegionError, type RegionKv } from '../raftstore/region-kv.ts';
+import { type EntryParts, RegionError, type RegionKv } from '../raftstore/region-kv.ts';
 import { GarbageDue } from './garbage-due.ts';
 import type { Latches, LatchTicket } from './latches.ts';
 import type { LockTable } from './lock-table.ts';
@@ -66,6 +66,9 @@ export interface WriteHooks {
   /** Called if the proposal failed or its outcome is unknown. */
   readonly undo: (isUndetermined: boolean) => void;
 }
+
+/** What the region's statistics record of a write. */
+type WriteSummary = Pick<Changes, 'newestTs' | 'growths'>;
 
 export class LeaderWrites {
   readonly newest = new TableWriteTimes();
@@ -152,13 +155,23 @@ export class LeaderWrites {
     return found;
   }
 
-  #run<R>(ticket: LatchTicket, command: (reader: MvccReader) => R, newest?: NewestRecords): ValueOrPromise<R> {
+  /** Like `run`, for a command on some of the ticket's keys. It never releases the ticket. */
+  runBatch<R>(ticket: LatchTicket, keys: readonly Key[], command: (reader: MvccReader) => R): ValueOrPromise<R> {
+    return this.#run(ticket, command, undefined, keys);
+  }
+
+  #run<R>(
+    ticket: LatchTicket,
+    command: (reader: MvccReader) => R,
+    newest?: NewestRecords,
+    keys = ticket.keys,
+  ): ValueOrPromise<R> {
     const { locks, read } = this.#parts;
     const readNow = (): KvReader => {
       this.#checkEpoch(ticket);
       return read();
     };
-    return runCommand(readNow, locks, command, ticket.keys, newest);
+    return runCommand(readNow, locks, command, keys, newest);
   }
 
   /** Runs a command and writes its changes, if it has any, before it responds. */
@@ -224,30 +237,59 @@ export class LeaderWrites {
 
   /** Proposes changes. Once they are applied, it updates the lock table, releases the latches and wakes waiters. */
   write(changes: Changes, ticket: LatchTicket, hooks?: WriteHooks): ValueOrPromise<void> {
-    const { kv, timers } = this.#parts;
-    if (ticket.epochVersion !== kv.epoch.version) {
-      hooks?.undo(false);
-      this.release(ticket);
-      return Promise.reject(epochNotMatch(kv));
-    }
+    if (ticket.epochVersion !== this.#parts.kv.epoch.version) return this.#refuse(ticket, hooks);
     const onApplied = (): void => {
       hooks?.onApplied();
       this.applyLocks(changes);
-      this.garbage.written(changes.newestTs);
-      this.counts.applied(changes.growths);
+      this.#noteApplied(changes);
     };
     if (changes.operations.length === 0) {
       onApplied();
       this.release(ticket);
       return undefined;
     }
-    this.#inFlight++;
-    this.newest.note(ticket.keys, changes.newestTs);
+    this.#noteProposed(changes, ticket);
     const ended =
       ticket.keys.length <= MANY_KEYS && changes.sizeBytes <= SHORT_BYTES
-        ? timers.scheduler.beginUrgentWork()
+        ? this.#parts.timers.scheduler.beginUrgentWork()
         : undefined;
-    return this.#proposeAll(changes, ticket, onApplied).then(
+    return this.#settle(this.#proposeAll(changes, ticket, onApplied), ticket, hooks, ended);
+  }
+
+  /** Like `write`, for an entry that is applied in parts. The caller updates the lock table. */
+  writeGradually(entry: EntryParts, summary: WriteSummary, ticket: LatchTicket, hooks: WriteHooks): Promise<void> {
+    const { kv } = this.#parts;
+    if (ticket.epochVersion !== kv.epoch.version) return this.#refuse(ticket, hooks);
+    this.#noteProposed(summary, ticket);
+    const propose = async (): Promise<void> => {
+      assert(kv.proposeGradually !== undefined, 'the region accepts gradual writes');
+      await kv.proposeGradually(entry, () => {
+        hooks.onApplied();
+        this.#noteApplied(summary);
+      });
+    };
+    return this.#settle(propose(), ticket, hooks);
+  }
+
+  /** Fails a write whose keys may have moved to another region. */
+  #refuse(ticket: LatchTicket, hooks: WriteHooks | undefined): Promise<never> {
+    hooks?.undo(false);
+    this.release(ticket);
+    return Promise.reject(epochNotMatch(this.#parts.kv));
+  }
+
+  #noteProposed({ newestTs }: WriteSummary, ticket: LatchTicket): void {
+    this.#inFlight++;
+    this.newest.note(ticket.keys, newestTs);
+  }
+
+  #noteApplied({ newestTs, growths }: WriteSummary): void {
+    this.garbage.written(newestTs);
+    this.counts.applied(growths);
+  }
+
+  #settle(proposed: Promise<void>, ticket: LatchTicket, hooks?: WriteHooks, ended?: () => void): Promise<void> {
+    return proposed.then(
       () => {
         ended?.();
         this.#settled();

@@ -96,6 +96,11 @@ export class LockTable implements LockView {
     this.stored.noteAll(model, mutations[0]!.key, mutations.at(-1)!.key, mutations.length);
   }
 
+  /** Removes the pessimistic locks of latched keys that a one-phase commit has written. */
+  releasePessimistic(keys: readonly Key[], startTs: Ts): void {
+    if (this.#pessimistic.size > 0) this.#pessimistic.deleteOwn(keys, startTs);
+  }
+
   get hasWritten(): boolean {
     return this.#written.size > 0 || !this.#guarded.areNone || this.stored.size > 0;
   }

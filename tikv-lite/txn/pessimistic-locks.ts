@@ -42,6 +42,13 @@ export class PessimisticLocks {
     this.#countOut(lock.startTs);
   }
 
+  /** Deletes the locks on keys on which no other transaction than `startTs` has one. */
+  deleteOwn(keys: readonly Key[], startTs: Ts): void {
+    let deleted = 0;
+    for (const key of keys) if (this.#byKey.delete(key)) deleted++;
+    this.#countOut(startTs, deleted);
+  }
+
   clear(): void {
     this.#byKey.clear();
     this.#holders.clear();
@@ -78,8 +85,10 @@ export class PessimisticLocks {
     holder.count++;
   }
 
-  #countOut(startTs: Ts): void {
+  #countOut(startTs: Ts, locks = 1): void {
     const holder = this.#holders.get(startTs);
-    if (holder !== undefined && --holder.count === 0) this.#holders.delete(startTs);
+    if (holder === undefined) return;
+    holder.count -= locks;
+    if (holder.count === 0) this.#holders.delete(startTs);
   }
 }

@@ -53,6 +53,7 @@ import type { MvccReader } from '../mvcc/reader.ts';
 import { RegionError, type RegionKv } from '../raftstore/region-kv.ts';
 import type { ConcurrencyManager } from './concurrency-manager.ts';
 import { collectSlice } from './garbage.ts';
+import { LargeCommits } from './large-commits.ts';
 import { Latches, type LatchTicket } from './latches.ts';
 import { LeaderLocks, type PessimisticRollbackRequest } from './leader-locks.ts';
 import { LeaderRangeLocks } from './leader-range-locks.ts';
@@ -68,6 +69,7 @@ import type {
   Failed,
   GcCursor,
   GcSlice,
+  LargeCommitRequest,
   PessimisticLockReply,
   PrewriteReply,
   RangeLockReply,
@@ -115,6 +117,7 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
   readonly #reads: LeaderReads;
   readonly #writes: LeaderWrites;
   readonly #pessimistic: LeaderLocks;
+  readonly #large: LargeCommits;
   readonly #timers: Timers;
   readonly #oracle: TimestampOracle;
   readonly #settled: (() => void) | undefined;
@@ -196,6 +199,17 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
       timers: this.#timers,
       read: () => this.#read(),
       isHandingOver: () => this.#pessimistic.isHandingOver,
+    });
+    this.#large = new LargeCommits({
+      ...parts,
+      locks: this.#locks,
+      ranges: this.#rangeTable,
+      writes: this.#writes,
+      isSynced: () => {
+        this.#read();
+        return this.#isSynced;
+      },
+      committed: (request, commitTs) => this.#committedInOnePhase(request, commitTs),
     });
   }
 
@@ -565,14 +579,19 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
     const onApplied = (): void => {
       this.#unguarded.delete(request.startTs);
       if (isGuarded) this.#locks.unguard(keysOf(request), request.startTs);
-      if (result.kind !== 'one-pc') {
-        this.#arrivals.get(result.changes)?.();
-        return;
-      }
-      if (request.forUpdateTs !== NO_TS) this.#concurrency.committed.add(request.startTs);
-      this.#ranges.decided(request.startTs, result.commitTs);
+      if (result.kind === 'one-pc') this.#committedInOnePhase(request, result.commitTs);
+      else this.#arrivals.get(result.changes)?.();
     };
     return chain(this.#writes.write(result.changes, ticket, { onApplied, undo }), () => reply);
+  }
+
+  #committedInOnePhase({ startTs, forUpdateTs }: PrewriteRequest, commitTs: Ts): void {
+    if (forUpdateTs !== NO_TS) this.#concurrency.committed.add(startTs);
+    this.#ranges.decided(startTs, commitTs);
+  }
+
+  commitLarge(request: LargeCommitRequest): Promise<Ts | undefined> {
+    return this.#large.commit(request);
   }
 
   /**
@@ -688,6 +707,11 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
   pessimisticLockAll(request: PessimisticLockAllRequest): ValueOrPromise<Done> {
     for (const key of request.keys) this.#kv.noteRead?.(key, 1, 0);
     return this.#pessimistic.lockAll(request);
+  }
+
+  isLockedBy(key: Key, startTs: Ts, forUpdateTs: Ts): boolean {
+    const lock = this.#isLoaded && this.#failure === undefined ? this.#locks.get(key) : undefined;
+    return lock?.kind === 'pessimistic' && lock.startTs === startTs && lock.forUpdateTs === forUpdateTs;
   }
 
   pessimisticRollback(request: PessimisticRollbackRequest): ValueOrPromise<void> {

@@ -1,4 +1,4 @@
-/** The same work on a real store with its shortcuts on and off. Spies only observe which of them take effect. */
+/** The same work on a real store with its shortcuts on and off. Spies observe which of them take effect. */
 
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
@@ -10,6 +10,7 @@ import { MemoryEngine, MemoryStore, openLoneStore, openStorage, type Storage } f
 import { DeferredBulkWrites } from '../../../tikv-lite/leveldb/deferred-bulk-writes.ts';
 import { dataKey } from '../../../tikv-lite/mvcc/keys.ts';
 import { commitTsOf } from '../../../tikv-lite/mvcc/version.ts';
+import { LargeCommits } from '../../../tikv-lite/txn/large-commits.ts';
 import { TableWriteTimes } from '../../../tikv-lite/txn/table-write-times.ts';
 import { TransactionRegion } from '../../../tikv-lite/txn/transaction-region.ts';
 import { temporaryDirectory } from '../kv/temporary-directory.ts';
@@ -41,6 +42,8 @@ async function usedShortcuts(t: TestContext, shortcuts: boolean): Promise<Record
   const prewrites = t.mock.method(TransactionRegion.prototype, 'prewrite').mock;
   const commits = t.mock.method(TransactionRegion.prototype, 'commit').mock;
   const locks = t.mock.method(TransactionRegion.prototype, 'pessimisticLock').mock;
+  // Declining lets the large transaction go on to two-phase commit, which has a shortcut of its own.
+  const largeCommits = t.mock.method(LargeCommits.prototype, 'commit', () => Promise.resolve(undefined)).mock;
   const unchangedTables = t.mock.method(TableWriteTimes.prototype, 'areOlder').mock;
   const filter = t.mock.method(AbsentKeyFilter.prototype, 'note').mock;
   const deferred = t.mock.method(DeferredBulkWrites.prototype, 'noteRun').mock;
@@ -53,6 +56,8 @@ async function usedShortcuts(t: TestContext, shortcuts: boolean): Promise<Record
   const large = storage.begin(startTs, { mode: 'pessimistic', ...MEMORY });
   await large.lockKeys(rows(0, 100), { forUpdateTs: startTs, waitTimeoutMs: 0 });
   await large.lockKeys(rows(100, 1), { forUpdateTs: startTs, waitTimeoutMs: 0 });
+  for (let i = 0; i < 2; i++)
+    await large.lockKeys(rows(101, 1), { forUpdateTs: startTs, waitTimeoutMs: 0, returnValues: true });
   for (const key of rows(1000, 4100)) large.put(key, VALUE);
   await large.commit();
   const bulk = storage.beginBulkWrite(await storage.currentTs());
@@ -76,6 +81,8 @@ async function usedShortcuts(t: TestContext, shortcuts: boolean): Promise<Record
     rangeProbe: wroteSortedBatch,
     uncheckedNewKeys: prewrites.calls.some((call) => call.arguments[0].areKeysNew),
     uncheckedLockRetry: locks.calls.some((call) => call.arguments[0].isSentOnce),
+    knownValues: locks.calls.filter((call) => call.arguments[0].returnValues).length === 1,
+    largeOnePhaseCommit: largeCommits.callCount() > 0,
     unreadLocks: commits.calls.some((call) => call.arguments[0].known !== undefined),
     ingestion: commitTsOf(engine.get(dataKey(bulkKey!))!) === NO_TS,
   };

@@ -441,7 +441,7 @@ class Prewrite {
     if (commitTs === undefined) return undefined;
     for (const outcome of checked) {
       if (outcome.kind === 'done') return undefined;
-      if (outcome.kind !== 'write' || outcome.own === undefined) continue;
+      if (outcome.kind !== 'write' || outcome.own === undefined || outcome.own.minCommitTs <= commitTs) continue;
       const promised = this.#promise(outcome.own);
       if (promised === undefined) return undefined;
       if (promised > commitTs) commitTs = promised;

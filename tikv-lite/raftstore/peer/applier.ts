@@ -19,11 +19,12 @@ import type {
   SplitCommand,
 } from '../admin-codec.ts';
 import type { RegionCheckpoint } from '../checkpoint.ts';
-import { decodeCommand, isCommitMerge } from '../command-codec.ts';
+import { decodeCommand, isCommitMerge, operationsOf } from '../command-codec.ts';
 import type { RegionLog } from '../log/region-log.ts';
 import { regionAfter } from '../membership.ts';
 import { type MergeState, regionAfterMerge, regionAfterPrepare, regionAfterRollback } from '../merging.ts';
 import { applyStateKey, encodeApplyState, INITIAL_INDEX, INITIAL_TERM } from '../region.ts';
+import type { EntryParts } from '../region-kv.ts';
 import { refuseSplit, regionsAfterSplit } from '../region-split.ts';
 import type { ApplyBatch } from './apply-batch.ts';
 import type { LeaderLease } from './leader-lease.ts';
@@ -46,6 +47,7 @@ export interface ApplyingReplica {
 export type ApplyHost<R> = Pick<
   PeerHost<R>,
   | 'observers'
+  | 'gradualWrites'
   | 'block'
   | 'computeHash'
   | 'markDiverged'
@@ -187,6 +189,7 @@ export class Applier<R extends ApplyingReplica> {
       return;
     }
     if (entry.type !== 'EntryNormal') {
+      this.#host.gradualWrites.finish(batch);
       this.#applyConfChange(entry, proposal, batch);
       return;
     }
@@ -198,9 +201,16 @@ export class Applier<R extends ApplyingReplica> {
     }
     switch (command.kind) {
       case 'write':
-        this.#applyWrite(command.operations, entry.data, proposal, batch);
+        this.#applyWrite(command.operations, entry.data, batch, () => {
+          proposal?.onApplied?.();
+          proposal?.resolve();
+        });
+        return;
+      case 'gradual-write':
+        this.#applyGradually(command.entry, defined(proposal, 'only a proposal has parts'));
         return;
       case 'destroy-range':
+        this.#host.gradualWrites.finish(batch);
         batch.destroyedRanges.push({
           range: command.range,
           done: (error) => {
@@ -210,6 +220,7 @@ export class Applier<R extends ApplyingReplica> {
         });
         return;
       default:
+        this.#host.gradualWrites.finish(batch);
         this.#applyAdmin(command, entry, proposal, batch);
     }
   }
@@ -310,18 +321,24 @@ export class Applier<R extends ApplyingReplica> {
     });
   }
 
-  #applyWrite(
-    operations: readonly WriteOperation[],
-    data: Uint8Array,
-    proposal: Proposal | undefined,
-    batch: ApplyBatch,
-  ): void {
+  #applyWrite(operations: readonly WriteOperation[], data: Uint8Array, batch: ApplyBatch, onApplied: () => void): void {
     for (const operation of operations) batch.operations.push(operation);
     this.#peer.statistics.noteWritten(operations, this.#peer.isServing);
     batch.effects.push(() => {
       for (const observer of this.#host.observers) observer.applied?.(this.#peer.regionId, operations, data);
-      proposal?.onApplied?.();
-      proposal?.resolve();
+      onApplied();
+    });
+  }
+
+  #applyGradually({ parts, onPartApplied }: EntryParts, { onApplied, resolve }: Proposal): void {
+    let applied = 0;
+    this.#host.gradualWrites.add({
+      parts: [...parts],
+      apply: (part, batch) => this.#applyWrite(operationsOf(part), part, batch, () => onPartApplied(applied++)),
+      done: () => {
+        onApplied?.();
+        resolve();
+      },
     });
   }
 

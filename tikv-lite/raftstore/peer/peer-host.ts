@@ -5,8 +5,9 @@ import type { PeerDescriptor, Region } from '../../../pd/index.ts';
 import type { Message, Snapshot } from '../../../raft/index.ts';
 import type { KvReader } from '../../kv/kv-engine.ts';
 import type { ComputeHashCommand } from '../admin-codec.ts';
-import type { RegionCommand } from '../command-codec.ts';
+import type { ProposedCommand } from '../command-codec.ts';
 import type { FlowControl, ProposalLoad, Refusal } from '../flow-control.ts';
+import type { GradualWrites } from '../gradual-writes.ts';
 import type { RegionLog } from '../log/region-log.ts';
 import type { MergeState } from '../merging.ts';
 import type { ApplyState } from '../region.ts';
@@ -22,9 +23,12 @@ export interface PeerHost<P> {
   readonly health: StoreHealth;
   readonly tracer?: Tracer | undefined;
   /** Returns the reason why the store rejects a proposal from a region with `load` in flight, or undefined. */
-  refusal(region: Region, entryBytes: number, load: ProposalLoad, command: RegionCommand): Refusal | undefined;
+  refusal(region: Region, entryBytes: number, load: ProposalLoad, command: ProposedCommand): Refusal | undefined;
   /** See `RegionKv.untilRoomForMany`. */
   untilRoomForMany(): Promise<void> | undefined;
+  /** Returns the size of the largest entry that the store may accept. */
+  maxEntryBytes(): number;
+  readonly gradualWrites: Pick<GradualWrites, 'add' | 'finish'>;
   /** Returns the reason why the store rejects reads, if it does. */
   readRefusal(): { readonly kind: RegionErrorKind; readonly message: string } | undefined;
   /** Schedules the peer for the next round of the store loop. */

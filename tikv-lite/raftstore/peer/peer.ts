@@ -15,7 +15,7 @@ import type { RegionCheckpoint } from '../checkpoint.ts';
 import { ELECTION_SPREAD_TICKS, ELECTION_TICKS, HEARTBEAT_TICKS, RAFT_LIMITS } from '../limits.ts';
 import type { RegionLog } from '../log/region-log.ts';
 import { confStateOf, refuseChange } from '../membership.ts';
-import type { RegionAdmin, RegionReport, RegionSplit, SampledFlow } from '../region-kv.ts';
+import type { EntryParts, RegionAdmin, RegionReport, RegionSplit, SampledFlow } from '../region-kv.ts';
 import { refuseSplit } from '../region-split.ts';
 import { Applier } from './applier.ts';
 import type { ApplyBatch } from './apply-batch.ts';
@@ -188,10 +188,22 @@ export class Peer implements RegionAdmin {
   }
 
   propose(operations: readonly WriteOperation[], onApplied?: () => void): Promise<void> {
+    if (this.#host.tracer?.carried() === undefined) return this.proposals.write(operations, onApplied);
+    return this.#traced(operations.length, () => this.proposals.write(operations, onApplied));
+  }
+
+  maxGradualBytes(): number {
+    return this.published.isAlone ? this.#host.maxEntryBytes() : 0;
+  }
+
+  proposeGradually(entry: EntryParts, onApplied: () => void): Promise<void> {
+    return this.#traced(entry.parts.length, () => this.proposals.writeGradually(entry, onApplied));
+  }
+
+  #traced(operations: number, propose: () => Promise<void>): Promise<void> {
     const { tracer } = this.#host;
-    if (tracer?.carried() === undefined) return this.proposals.write(operations, onApplied);
-    const attributes = () => ({ 'shoal.region': this.regionId, 'shoal.operations': operations.length });
-    const propose = (): Promise<void> => this.proposals.write(operations, onApplied);
+    if (tracer?.carried() === undefined) return propose();
+    const attributes = () => ({ 'shoal.region': this.regionId, 'shoal.operations': operations });
     return Promise.resolve(tracer.span('raft.propose', { attributes }, propose));
   }
 

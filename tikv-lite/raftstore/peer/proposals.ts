@@ -15,13 +15,13 @@ import type { Region, RegionEpoch } from '../../../pd/index.ts';
 import type { Entry, RawNode } from '../../../raft/index.ts';
 import type { WriteOperation } from '../../kv/kv-engine.ts';
 import type { AdminCommand, ChangePeersCommand, PrepareMergeCommand } from '../admin-codec.ts';
-import { encodeAdmin, encodeDestroyRange, encodeWrite, type RegionCommand } from '../command-codec.ts';
+import { encodeAdmin, encodeDestroyRange, encodeWrite, joinWrites, type ProposedCommand } from '../command-codec.ts';
 import { type FlowControl, type ProposalLoad, ProposalSum, type Refusal } from '../flow-control.ts';
 import { MAX_UNCOMMITTED_BYTES } from '../limits.ts';
 import type { RegionLog } from '../log/region-log.ts';
 import { confChangeOf, hasQuorum, regionAfter } from '../membership.ts';
 import { mergeFrom } from '../merging.ts';
-import type { RegionError, RegionErrorKind } from '../region-kv.ts';
+import type { EntryParts, RegionError, RegionErrorKind } from '../region-kv.ts';
 import type { LeaderLease } from './leader-lease.ts';
 import type { PeerErrors } from './peer-errors.ts';
 import { type Proposal, ProposalQueue } from './proposal-queue.ts';
@@ -48,7 +48,7 @@ export interface ProposingReplica {
 export interface ProposalHost<R> {
   readonly flow: FlowControl;
   /** Returns the reason why the store rejects a proposal from a region with `load` in flight, or undefined. */
-  refusal(region: Region, entryBytes: number, load: ProposalLoad, command: RegionCommand): Refusal | undefined;
+  refusal(region: Region, entryBytes: number, load: ProposalLoad, command: ProposedCommand): Refusal | undefined;
   wake(replica: R): void;
 }
 
@@ -57,6 +57,10 @@ export interface ProposalTarget {
   readonly node: RawNode;
   readonly log: RegionLog;
   readonly lease: LeaderLease;
+}
+
+function isWrite({ kind }: ProposedCommand): boolean {
+  return kind === 'write' || kind === 'gradual-write';
 }
 
 export class Proposals<R extends ProposingReplica> {
@@ -112,6 +116,13 @@ export class Proposals<R extends ProposingReplica> {
     return this.#enqueue(data, { kind: 'write', epochVersion, operations }, onApplied);
   }
 
+  /** See `RegionKv.proposeGradually`. */
+  writeGradually(entry: EntryParts, onApplied: () => void): Promise<void> {
+    const epochVersion = this.#replica.epoch.version;
+    const data = joinWrites(epochVersion, entry.parts);
+    return this.#enqueue(data, { kind: 'gradual-write', epochVersion, entry }, onApplied);
+  }
+
   destroyRange(range: KeyRange): Promise<void> {
     const epochVersion = this.#replica.epoch.version;
     const data = encodeDestroyRange(epochVersion, range);
@@ -127,7 +138,7 @@ export class Proposals<R extends ProposingReplica> {
     return outcome;
   }
 
-  #enqueue(data: Uint8Array, command: RegionCommand, onApplied: (() => void) | undefined): Promise<void> {
+  #enqueue(data: Uint8Array, command: ProposedCommand, onApplied: (() => void) | undefined): Promise<void> {
     const replica = this.#replica;
     const refusal = this.#host.refusal(replica.region, data.length, this.#underWay, command);
     if (refusal !== undefined)
@@ -156,7 +167,7 @@ export class Proposals<R extends ProposingReplica> {
       }
       next.index = this.#node.lastIndex;
       next.term = this.#node.term;
-      if (next.command.kind !== 'write') this.#lease.reorganisedAt(next.index);
+      if (!isWrite(next.command)) this.#lease.reorganisedAt(next.index);
       this.#proposed.push(next);
     }
   }
@@ -170,8 +181,7 @@ export class Proposals<R extends ProposingReplica> {
     if (replica.applier.isBlocked)
       return replica.errors.refuse('server-is-busy', 'the raft log is still being replayed');
     if (command.kind === 'prepare-merge') return this.#handPrepareMerge(proposal, command);
-    if (command.kind !== 'write' && command.epochVersion !== replica.epoch.version)
-      return replica.errors.epochNotMatch();
+    if (!isWrite(command) && command.epochVersion !== replica.epoch.version) return replica.errors.epochNotMatch();
     if (command.kind === 'change-peers') {
       const refusal = this.#refuseMembership(command);
       if (refusal !== undefined) return refusal;

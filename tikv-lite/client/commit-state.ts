@@ -1,0 +1,176 @@
+/** What the commit protocols share for one transaction: its writes, its requests, and what is known of their outcome. */
+
+import { type Key, NO_TS, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import type { Mutation, PrewriteRequest } from '../mvcc/commands/prewrite.ts';
+import type { KeyError } from '../mvcc/key-error.ts';
+import { NEVER_EXPIRES } from '../mvcc/lock.ts';
+import type { RangeRead } from '../mvcc/range-lock.ts';
+import { type BackOff, MAX_PREWRITE_BACK_OFF_MS } from './back-off.ts';
+import { type ClientContext, newBackOff } from './client-context.ts';
+import { keyFailure, mayHaveRun, mayHaveWritten } from './failures.ts';
+import { ageMsOf, MANAGED_TTL_MS } from './heart-beats.ts';
+import type { ManyMutations, Writes } from './mutations.ts';
+import type { RangeLocks } from './range-locks.ts';
+import { type CommitBound, MAX_REMOTE_VALUE_BYTES, TransactionError } from './storage.ts';
+import type { References } from './tikv-locks/references.ts';
+import { valueLimitOf, valueTooLarge } from './value-size.ts';
+
+export interface Committing extends Writes {
+  readonly startTs: Ts;
+  /** The start time on the monotonic clock. */
+  readonly startedMs: number;
+  readonly forUpdateTs: Ts;
+  readonly sizeBytes: number;
+  readonly primary: Key | undefined;
+  readonly bound: CommitBound | undefined;
+  readonly writesNewKeys: boolean;
+  /** The commit does not wait for locks. It fails with 'write-conflict' if a key exists or is locked. */
+  readonly hasUnlockedInserts?: boolean | undefined;
+  /**
+   * Other transactions may write the same unlocked keys, so a commit_ts computed by a store could be below one of
+   * theirs.
+   */
+  readonly sharesKeys?: boolean | undefined;
+  /** The transaction is only prewritten, and its primary lock never expires. */
+  readonly isPrepared?: boolean | undefined;
+  /** The transaction's range locks, which may have to be validated. */
+  readonly ranges?: RangeLocks | undefined;
+  /** The foreign key conditions, if they have to be validated. */
+  readonly references?: References | undefined;
+  /** Waits until a key lies in no range lock of another transaction. */
+  readonly untilWritable?: ((key: Key) => ValueOrPromise<void>) | undefined;
+  /** Throws to interrupt a large commit, which is rolled back if it is not yet decided. */
+  readonly checkInterrupted?: (() => void) | undefined;
+}
+
+export interface Committed {
+  readonly commitTs: Ts;
+}
+
+interface RequestMode {
+  readonly tryOnePc: boolean;
+  readonly minCommitTs: Ts;
+  readonly secondaries?: readonly Key[] | undefined;
+  readonly reads?: readonly RangeRead[] | undefined;
+}
+
+/** A transaction with more keys is committed in batches. */
+export const FEW_COMMITTED_KEYS = 4096;
+const OPTIMISTIC_TTL_MS = 3000;
+const TTL_PER_ROOT_MIB_MS = 6000;
+const MIB = 1024 * 1024;
+
+export class CommitState {
+  readonly context: ClientContext;
+  readonly committing: Committing;
+  /** The mutations of a small transaction. A large one uses `many` instead. */
+  readonly few: readonly Mutation[] | undefined;
+  readonly many: ManyMutations | undefined;
+  readonly primary: Key;
+  readonly backOff: BackOff;
+  /** A request that decides the outcome may have been carried out although its reply was lost. */
+  isOpen = false;
+  isInterrupted = false;
+  /**
+   * The next request may find the effects of a failed one. Over the network this includes a rejected request, which may
+   * be delivered twice.
+   */
+  #isRetry = false;
+
+  constructor(context: ClientContext, committing: Committing, mutations: readonly Mutation[] | ManyMutations) {
+    this.context = context;
+    this.committing = committing;
+    if ('endOfPiece' in mutations) this.many = mutations;
+    else this.few = mutations;
+    this.primary = committing.primary ?? choosePrimary(mutations);
+    this.backOff = newBackOff(context, MAX_PREWRITE_BACK_OFF_MS);
+  }
+
+  async requireValueSizes(): Promise<void> {
+    const { buffer } = this.committing;
+    if (buffer.longestValue <= MAX_REMOTE_VALUE_BYTES) return;
+    const limit = await valueLimitOf(this.context);
+    const key = buffer.keyOfValueAbove(limit.bytes);
+    if (key !== undefined) throw valueTooLarge(key, buffer.get(key)!.value!.length, limit);
+  }
+
+  checkInterrupted(): void {
+    this.isInterrupted = true;
+    this.committing.checkInterrupted?.();
+    this.isInterrupted = false;
+  }
+
+  waitsFor(errors: readonly KeyError[]): boolean {
+    return this.committing.hasUnlockedInserts !== true && errors.some((error) => error.kind === 'key-is-locked');
+  }
+
+  failureOf(error: KeyError): TransactionError {
+    const failure = keyFailure(error);
+    this.isOpen ||= mayHaveWritten(error);
+    if (this.committing.hasUnlockedInserts !== true) return failure;
+    return new TransactionError(
+      'write-conflict',
+      `another transaction has locked or written the key: ${failure.message}`,
+      failure.key,
+    );
+  }
+
+  noteFailure(error: unknown, decides: boolean): void {
+    if (this.context.router.isRemote || mayHaveRun(error)) this.#isRetry = true;
+    if (decides && mayHaveRun(error)) this.isOpen = true;
+  }
+
+  async settleLocks(errors: readonly KeyError[]): Promise<void> {
+    let isAlive = false;
+    for (const error of errors) {
+      if (error.kind !== 'key-is-locked') continue;
+      const resolution = await this.context.resolver.resolve(error.lock, NO_TS);
+      if (resolution !== 'resolved') isAlive = true;
+    }
+    await (isAlive ? this.backOff.wait('lock', 'a lock') : this.backOff.afterSettledLocks());
+  }
+
+  request(mutations: readonly Mutation[], mode: RequestMode): PrewriteRequest {
+    const { startTs, isPessimistic, forUpdateTs } = this.committing;
+    // Below the safe point, conflicting deletions may have been garbage-collected. Pessimistic locks do not depend on
+    // them.
+    if (!isPessimistic) this.context.garbage.require(startTs);
+    return {
+      mutations,
+      primary: this.primary,
+      startTs,
+      lockTtlMs: this.#lockTtlMs(mutations),
+      forUpdateTs: isPessimistic ? forUpdateTs : NO_TS,
+      txnSize: this.few?.length ?? this.many!.length,
+      minCommitTs: mode.minCommitTs === NO_TS ? leastCommitTs(this.committing) : mode.minCommitTs,
+      maxCommitTs: this.committing.bound?.allowedUntil ?? NO_TS,
+      secondaries: mode.secondaries,
+      tryOnePc: mode.tryOnePc,
+      reads: mode.reads,
+      isRetryRequest: this.#isRetry,
+      areKeysNew: this.committing.writesNewKeys && !this.#isRetry && this.context.router.hasShortcuts === true,
+    };
+  }
+
+  #lockTtlMs(mutations: readonly Mutation[]): number {
+    const { isPessimistic, sizeBytes, isPrepared } = this.committing;
+    if (isPrepared === true && mutations.some(({ key }) => key === this.primary)) return NEVER_EXPIRES;
+    const ageMs = ageMsOf(this.context, this.committing);
+    if (isPessimistic) return MANAGED_TTL_MS + ageMs;
+    const bySize = Math.round(TTL_PER_ROOT_MIB_MS * Math.sqrt(sizeBytes / MIB));
+    return Math.min(MANAGED_TTL_MS, Math.max(OPTIMISTIC_TTL_MS, bySize)) + ageMs;
+  }
+}
+
+function choosePrimary(mutations: readonly Mutation[] | ManyMutations): Key {
+  for (let at = 0; at < mutations.length; at += FEW_COMMITTED_KEYS) {
+    const first = mutations.slice(at, at + FEW_COMMITTED_KEYS).find((mutation) => mutation.op !== 'check-not-exists');
+    if (first !== undefined) return first.key;
+  }
+  return mutations.slice(0, 1)[0]!.key;
+}
+
+/** Returns the initial min_commit_ts. Readers can push it forward instead of waiting for the lock. */
+function leastCommitTs({ startTs, forUpdateTs }: Committing): Ts {
+  return ((forUpdateTs > startTs ? forUpdateTs : startTs) + 1n) as Ts;
+}

@@ -1,0 +1,584 @@
+/**
+ * The keys that a transaction has locked. A pessimistic transaction requests their locks from the regions, and an
+ * optimistic one only lists them for its commit. With local regions and no conflict, a few keys are locked synchronously.
+ */
+
+import { chain, isPromise, type Key, NO_TS, nextKey, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import type { Done, PessimisticLockReply, RegionService } from '../txn/region-service.ts';
+import type { ClientContext } from './client-context.ts';
+import { isRetryable, keyFailure, keyOf, mayHaveRun, regionFailure } from './failures.ts';
+import { ageMsOf, type HeartBeatSender, MANAGED_TTL_MS, type TransactionStart } from './heart-beats.ts';
+import { lockBatchAt } from './lock-batch.ts';
+import type { LockWaiter, Patience } from './lock-waiter.ts';
+import type { Membuffer } from './membuffer.ts';
+import type { RangeLocks } from './range-locks.ts';
+import { groupByRegion, inParallel, PARALLEL_REGIONS, type RegionGroup } from './region-groups.ts';
+import { releaseLocks } from './release-locks.ts';
+import { type LockAhead, type LockOptions, type LockResult, type Reader, TransactionError } from './storage.ts';
+import { TentativeLocks } from './tentative-locks.ts';
+import { passReader, readersLockIn, SHARED_MIN_COMMIT_TS } from './tikv-locks/lock-probe.ts';
+
+/** The number of keys locked individually between two yields. */
+const KEYS_PER_SLICE = 256;
+/** More keys than this are locked with one request even in a single process. */
+const FEW_KEYS = 32;
+/** The limits on the values that are remembered with their locks. When there are too many, all are forgotten. */
+const MAX_KNOWN_VALUES = 128;
+const MAX_KNOWN_VALUE_BYTES = 4096;
+
+const NO_VALUES: ReadonlyMap<Key, Uint8Array> = new Map();
+
+/** What the locks need of their transaction. */
+export interface LockOwner {
+  readonly context: ClientContext;
+  readonly start: TransactionStart & HeartBeatSender;
+  readonly buffer: Membuffer;
+  readonly waiter: LockWaiter;
+  readonly isPessimistic: boolean;
+  readonly writesNewKeys: boolean;
+  isFinished(): boolean;
+  /** Throws if the transaction has ended. */
+  checkActive(): void;
+  /** Yields the event loop, and throws if the statement is interrupted or the transaction has ended. */
+  yieldPoint(): Promise<void>;
+  rangeLocks(): RangeLocks;
+  /** Returns a reader of the data at `ts`, with the transaction's writes on top. */
+  readerAt(ts: Ts): Reader;
+}
+
+interface Locking {
+  readonly keys: readonly Key[];
+  readonly options: LockOptions;
+  readonly patience: Patience;
+  readonly locked: Key[];
+  readonly values: Map<Key, Uint8Array>;
+  /** Set for shared locks on TiKV. It collects the keys that other readers hold, with the for_update_ts of their locks. */
+  readonly readers?: Map<Key, Ts> | undefined;
+}
+
+export class KeyLocks {
+  readonly #owner: LockOwner;
+  readonly #context: ClientContext;
+  readonly #startTs: Ts;
+  readonly #buffer: Membuffer;
+  readonly #waiter: LockWaiter;
+  /** Locked keys with the for_update_ts of their locks. */
+  #locked: Map<Key, Ts> | undefined;
+  /** The locked keys whose locks are marked as shared. */
+  #shared: Set<Key> | undefined;
+  #primary: Key | undefined;
+  #tentative: TentativeLocks | undefined;
+  #forUpdateTs: Ts;
+  /** The committed values of recently locked keys. Null means that the key does not exist. */
+  #values: Map<Key, Uint8Array | null> | undefined;
+
+  constructor(owner: LockOwner) {
+    this.#owner = owner;
+    this.#context = owner.context;
+    this.#startTs = owner.start.startTs;
+    this.#buffer = owner.buffer;
+    this.#waiter = owner.waiter;
+    this.#forUpdateTs = this.#startTs;
+  }
+
+  /** The locked keys with the for_update_ts of their locks, or undefined if there are none. */
+  get locked(): ReadonlyMap<Key, Ts> | undefined {
+    return this.#locked;
+  }
+
+  /** The primary key of the transaction, which the first pessimistic lock sets. */
+  get primary(): Key | undefined {
+    return this.#primary;
+  }
+
+  /** The newest timestamp at which the transaction has locked anything. */
+  get forUpdateTs(): Ts {
+    return this.#forUpdateTs;
+  }
+
+  get hasTentative(): boolean {
+    return this.#tentative !== undefined;
+  }
+
+  advanceTo(forUpdateTs: Ts): void {
+    if (forUpdateTs > this.#forUpdateTs) this.#forUpdateTs = forUpdateTs;
+  }
+
+  lockKeys(keys: readonly Key[], options: LockOptions): ValueOrPromise<LockResult> {
+    const locking: Locking = {
+      keys,
+      options,
+      patience: this.#waiter.patience(options.waitTimeoutMs, options.skipLocked ? options.forUpdateTs : undefined),
+      locked: [],
+      values: options.returnValues === true ? new Map() : (NO_VALUES as Map<Key, Uint8Array>),
+      readers: options.isShared === true && this.#context.isTikv ? new Map() : undefined,
+    };
+    this.advanceTo(options.forUpdateTs);
+    if (!this.#owner.isPessimistic) return this.#lockOptimistically(locking);
+    const few = this.#context.router.isRemote ? 1 : FEW_KEYS;
+    const done = keys.length > few && mayLockTogether(options) ? this.#lockInRuns(locking) : this.#lockFrom(locking, 0);
+    const { readers } = locking;
+    return readers === undefined ? done : chain(done, () => this.#joinReaders(locking, readers));
+  }
+
+  /** Adds the keys that other readers hold to the result, and those that were not requested after the first of them. */
+  async #joinReaders(locking: Locking, readers: ReadonlyMap<Key, Ts>): Promise<LockResult> {
+    const { options, locked, values } = locking;
+    if (readers.size === 0) return { locked, values };
+    const { forUpdateTs: readTs, waitTimeoutMs, returnValues, onlyIfExists } = options;
+    const own = new Set(locked);
+    const keys = locking.keys.filter((key) => (hasMetReader(locking) ? !own.has(key) : readers.has(key)));
+    const lockedTs = [...readers.values()].reduce((newest, ts) => (ts > newest ? ts : newest));
+    await this.#owner.rangeLocks().joinReaders(keys, lockedTs, { readTs, waitTimeoutMs });
+    if (returnValues === true)
+      for (const [key, value] of await this.#owner.readerAt(readTs).batchGet(keys)) values.set(key, value);
+    return { locked: locked.concat(onlyIfExists === true ? keys.filter((key) => values.has(key)) : keys), values };
+  }
+
+  /**
+   * Locks consecutive keys of a region with one request. A key that the batch cannot lock is requested individually, so
+   * the outcome is the same as with single requests in the given order.
+   */
+  async #lockInRuns(locking: Locking): Promise<LockResult> {
+    const { keys } = locking;
+    const mayHold = new Set<Key>();
+    const isSingle = (key: Key): boolean => this.#needsNoBatch(key, locking);
+    try {
+      let obstacle: Key | undefined;
+      for (let i = 0; i < keys.length && !hasMetReader(locking); ) {
+        const key = keys[i]!;
+        const region = await this.#waiter.until(this.#context.router.locate(key));
+        const run = lockBatchAt(region.range, keys, i, (next) => next === obstacle || isSingle(next));
+        if (run.length > 1) {
+          const met = await this.#lockRun(region, run, locking, mayHold);
+          if (!this.#context.router.isRemote) await this.#owner.yieldPoint();
+          if (met === undefined) i += run.length;
+          else obstacle = met;
+          continue;
+        }
+        if (!this.#isLockedAlready(key, locking)) await this.#lockKey(key, locking);
+        if (++i % KEYS_PER_SLICE === 0) await this.#owner.yieldPoint();
+      }
+    } catch (error) {
+      const strays = [...mayHold].filter((key) => this.#locked?.has(key) !== true);
+      if (strays.length > 0) await this.#releaseInBackground(strays);
+      throw error;
+    }
+    return { locked: locking.locked, values: locking.values };
+  }
+
+  /**
+   * Locks all keys of the batch or none. On failure it returns the key to request individually. Keys that a request
+   * without a response may have locked are added to `mayHold`.
+   */
+  async #lockRun(
+    region: RegionService,
+    keys: readonly Key[],
+    locking: Locking,
+    mayHold: Set<Key>,
+  ): Promise<Key | undefined> {
+    const { forUpdateTs, shouldNotExist = false } = locking.options;
+    const [first] = keys as [Key];
+    let reply: Done;
+    try {
+      reply = await region.pessimisticLockAll({
+        keys,
+        primary: this.#primary ?? first,
+        startTs: this.#startTs,
+        lockTtlMs: this.#lockTtlMs(),
+        minCommitTs: this.#minCommitTsFor(locking),
+        forUpdateTs,
+        shouldNotExist,
+      });
+    } catch (error) {
+      if (!isRetryable(error)) throw regionFailure(error);
+      if (mayHaveRun(error)) for (const key of keys) mayHold.add(key);
+      return first;
+    }
+    if (reply.kind === 'failed') return keys.find((key) => key === keyOf(reply.error)) ?? first;
+    if (this.#owner.isFinished()) return this.#dropLateLocks(keys);
+    for (const key of keys) this.#noteLock(key, forUpdateTs, locking);
+    locking.locked.push(...keys);
+    return undefined;
+  }
+
+  #noteLock(key: Key, forUpdateTs: Ts, { readers }: Locking): void {
+    const locked = this.#locked ?? this.#firstLock(key);
+    if (readers !== undefined && !locked.has(key)) {
+      this.#shared ??= new Set();
+      this.#shared.add(key);
+    } else if (readers === undefined && this.#shared?.delete(key) === true) {
+      // The upgrade has raised the lock's for_update_ts, so it would not reveal that the shared lock had been lost.
+      this.#owner.rangeLocks().held.add({ range: { start: key, end: nextKey(key) }, mode: 'shared' }, locked.get(key)!);
+    }
+    locked.set(key, forUpdateTs);
+  }
+
+  #releaseInBackground(keys: readonly Key[]): ValueOrPromise<unknown> {
+    return this.#context.background.run(async () => await releaseLocks(this.#context, this.#startTs, keys));
+  }
+
+  #lockFrom(locking: Locking, from: number): ValueOrPromise<LockResult> {
+    for (let i = from; i < locking.keys.length && !hasMetReader(locking); i++) {
+      if (i === from + KEYS_PER_SLICE) return this.#lockLater(locking, i);
+      const key = locking.keys[i]!;
+      if (this.#isLockedAlready(key, locking)) continue;
+      const reply = this.#lockKey(key, locking);
+      if (isPromise(reply)) return reply.then(() => this.#lockFrom(locking, i + 1));
+    }
+    return { locked: locking.locked, values: locking.values };
+  }
+
+  async #lockLater(locking: Locking, from: number): Promise<LockResult> {
+    await this.#owner.yieldPoint();
+    return this.#lockFrom(locking, from);
+  }
+
+  /**
+   * A key that is already locked needs no request unless its value is needed and unknown, because no other transaction
+   * can have changed it.
+   */
+  #isLockedAlready(key: Key, locking: Locking): boolean {
+    const { options, locked } = locking;
+    if (this.#locked === undefined) return false;
+    if (this.#tentative !== undefined && this.#takeTentative(key, locking)) return true;
+    if (!this.#locked.has(key) || this.#isUpgrade(key, locking)) return false;
+    if (options.shouldNotExist === true || (options.returnValues === true && !this.#takeKnownValue(key, locking)))
+      return false;
+    locked.push(key);
+    return true;
+  }
+
+  /**
+   * Adds the value of a locked key to the result. Returns false if the value is unknown or the lock may have been lost,
+   * which only a local region can rule out without a request.
+   */
+  #takeKnownValue(key: Key, { values }: Locking): boolean {
+    const { router } = this.#context;
+    if (router.hasShortcuts !== true) return false;
+    const own = this.#buffer.get(key);
+    const value = own === undefined ? this.#values?.get(key) : own.value;
+    if (value === undefined) return false;
+    const region = router.locate(key);
+    if (isPromise(region) || region.shortcuts?.isLockedBy(key, this.#startTs, this.#locked!.get(key)!) !== true)
+      return false;
+    if (value !== null) values.set(key, value);
+    return true;
+  }
+
+  #rememberValue(key: Key, value: Uint8Array | undefined): void {
+    if (this.#context.router.hasShortcuts !== true || (value?.length ?? 0) > MAX_KNOWN_VALUE_BYTES) return;
+    this.#values ??= new Map();
+    if (this.#values.size === MAX_KNOWN_VALUES) this.#values.clear();
+    this.#values.set(key, value ?? null);
+  }
+
+  /** Only a request with a newer for_update_ts rewrites a lock, and with it the mark that lets other readers pass. */
+  #isUpgrade(key: Key, { readers }: Locking): boolean {
+    return readers === undefined && this.#shared?.has(key) === true;
+  }
+
+  #needsNoBatch(key: Key, locking?: Locking): boolean {
+    const isHeld = this.holdsLock(key) && (locking === undefined || !this.#isUpgrade(key, locking));
+    return isHeld || this.#buffer.get(key) !== undefined || this.#tentative?.get(key) !== undefined;
+  }
+
+  get lockAhead(): LockAhead | undefined {
+    if (!this.#owner.isPessimistic || !this.#context.router.isRemote) return undefined;
+    const hasPrimary = (): boolean => this.#primary !== undefined;
+    return {
+      get isReady() {
+        return hasPrimary();
+      },
+      lock: (keys, values, forUpdateTs) => this.#lockTentatively(keys, values, forUpdateTs),
+      release: () => this.releaseTentative(),
+    };
+  }
+
+  async #lockTentatively(all: readonly Key[], values: ReadonlyMap<Key, Uint8Array>, forUpdateTs: Ts): Promise<boolean> {
+    this.#owner.checkActive();
+    const keys = [...new Set(all)].filter((key) => !this.#needsNoBatch(key));
+    const primary = this.#primary;
+    if (primary === undefined) return keys.length === 0;
+    this.advanceTo(forUpdateTs);
+    this.#tentative ??= new TentativeLocks(this.#context);
+    this.#waiter.beforeWait = () => this.releaseTentative();
+    const tentative = this.#tentative;
+    const [lockTtlMs, minCommitTs] = [this.#lockTtlMs(), this.#leastCommitTs()];
+    const request = { keys, primary, startTs: this.#startTs, lockTtlMs, minCommitTs, forUpdateTs };
+    const areLocked = await tentative.lock(request, values);
+    return this.#owner.isFinished() ? this.#dropLateLocks(keys) : areLocked;
+  }
+
+  /** Serves a lock request from a tentative lock, as the store would. Returns false if there is none. */
+  #takeTentative(key: Key, { options, locked, values }: Locking): boolean {
+    const lock = this.#tentative?.get(key);
+    if (lock === undefined || lock.forUpdateTs > options.forUpdateTs) return false;
+    const own = this.#buffer.get(key);
+    const value = own === undefined ? lock.value : (own.value ?? undefined);
+    if (options.shouldNotExist === true && value !== undefined)
+      throw new TransactionError('key-exists', 'the key exists', key);
+    if (!this.holdsLock(key)) {
+      if (options.onlyIfExists === true && lock.value === undefined) return true;
+      this.#locked?.set(key, lock.forUpdateTs);
+    }
+    locked.push(key);
+    if (options.returnValues === true && value !== undefined) values.set(key, value);
+    return true;
+  }
+
+  /** Releases the tentative locks that were not requested. */
+  releaseTentative(): ValueOrPromise<void> {
+    const unused = this.#tentative?.keys().filter((key) => !this.holdsLock(key));
+    if (unused === undefined) return undefined;
+    this.#tentative = undefined;
+    this.#waiter.beforeWait = undefined;
+    return unused.length === 0 ? undefined : releaseLocks(this.#context, this.#startTs, unused);
+  }
+
+  /** Locks one key or throws. Returns a promise if it has to wait. */
+  #lockKey(key: Key, locking: Locking): ValueOrPromise<void> {
+    let mayHold = false;
+    let metRangeLock = false;
+    // A store does not report a wait that has ended, so the first request does not wait if the caller needs to know.
+    // TiKV would also make a reader or a duplicate check wait for another reader.
+    const { readers, options } = locking;
+    const checksDuplicate = options.shouldNotExist === true && this.#context.isTikv;
+    let probes = options.failsIfChanged === true || readers !== undefined || checksDuplicate;
+    const reply = this.#waiter.request<Extract<PessimisticLockReply, { kind: 'locked' }>>({
+      key,
+      patience: locking.patience,
+      send: (region, waitMs, keepsPlace) => {
+        const sent = region.pessimisticLock(this.#lockRequest(key, locking, keepsPlace), probes ? 0 : waitMs);
+        if (checksDuplicate) return chain(sent, (late) => this.#findSharedDuplicate(late));
+        return readers === undefined ? sent : chain(sent, (late) => passReader(late, readers));
+      },
+      modeAt: keyMode,
+      blocked: (kind) => {
+        probes = false;
+        metRangeLock ||= kind === 'range-locked';
+      },
+      mayHold: () => {
+        mayHold = true;
+      },
+    });
+    if (!isPromise(reply)) return reply && this.#locksTaken(key, locking, reply);
+    return reply
+      .then((late) => {
+        if (late === undefined) return undefined;
+        if (this.#owner.isFinished()) return this.#dropLateLocks([key]);
+        this.#locksTaken(key, locking, late);
+        if (metRangeLock && locking.options.failsIfChanged === true)
+          throw new TransactionError('write-conflict', 'the key was locked after a wait for a range lock', key);
+        return undefined;
+      })
+      .catch(async (error: unknown) => {
+        if (mayHold && this.#locked?.has(key) !== true) await this.#releaseInBackground([key]);
+        throw error;
+      });
+  }
+
+  /** Turns the reply for an existing key that a reader holds into that for a duplicate. */
+  async #findSharedDuplicate(reply: PessimisticLockReply): Promise<PessimisticLockReply> {
+    const lock = readersLockIn(reply);
+    if (lock === undefined) return reply;
+    const { key, forUpdateTs } = lock;
+    const value = await this.#owner
+      .readerAt(forUpdateTs > this.#forUpdateTs ? forUpdateTs : this.#forUpdateTs)
+      .get(key);
+    return value === undefined ? reply : { kind: 'failed', error: { kind: 'already-exist', key } };
+  }
+
+  #locksTaken(key: Key, locking: Locking, reply: PessimisticLockReply): void {
+    if (reply.kind === 'failed') {
+      if (reply.error.kind === 'write-conflict' && skipsChanged(locking.options)) return;
+      throw keyFailure(reply.error);
+    }
+    const heldAt = this.#locked?.get(key);
+    if (!reply.isLocked && heldAt === undefined) return;
+    if (heldAt !== undefined && reply.lockedWithConflictTs > heldAt) throw lostLock(key, reply.lockedWithConflictTs);
+    this.#noteLock(key, reply.forUpdateTs, locking);
+    this.advanceTo(reply.forUpdateTs);
+    const { returnValues = false, failsIfChanged = false, forUpdateTs, readValues } = locking.options;
+    if ((!returnValues || failsIfChanged) && reply.lockedWithConflictTs > forUpdateTs)
+      throw changedSince(key, locking, reply.lockedWithConflictTs);
+    locking.locked.push(key);
+    // A lock without a conflict shows that the key is as the caller has read it.
+    const isAsRead = readValues !== undefined && heldAt === undefined && reply.lockedWithConflictTs === NO_TS;
+    if (isAsRead && this.#buffer.get(key) === undefined) this.#rememberValue(key, readValues.get(key));
+    if (!returnValues) return;
+    this.#tentative?.remember(key, { forUpdateTs: reply.forUpdateTs, value: reply.value });
+    this.#rememberValue(key, reply.value);
+    const own = this.#buffer.get(key);
+    const value = own === undefined ? reply.value : (own.value ?? undefined);
+    if (value !== undefined) locking.values.set(key, value);
+  }
+
+  #firstLock(primary: Key): Map<Key, Ts> {
+    this.#locked = new Map();
+    this.#primary = primary;
+    this.#context.heartBeats.add(this.#owner.start);
+    return this.#locked;
+  }
+
+  /** Releases locks that were granted after the transaction ended, which nothing else would release. */
+  async #dropLateLocks(keys: readonly Key[]): Promise<never> {
+    await releaseLocks(this.#context, this.#startTs, keys);
+    throw new TransactionError('aborted', 'the transaction ended while it waited for a lock', keys[0]);
+  }
+
+  /**
+   * A lock that is already held is requested with its original for_update_ts. If it was lost (in-memory locks are lost
+   * when a leader dies), the response then reveals any version committed since.
+   */
+  #lockRequest(key: Key, locking: Locking, keepsPlace: boolean) {
+    const { options } = locking;
+    const heldAt = this.#locked?.get(key);
+    const isNewer = heldAt === undefined || (this.#isUpgrade(key, locking) && options.forUpdateTs > heldAt);
+    const own = this.#buffer.get(key);
+    if (options.shouldNotExist === true && own !== undefined && own.value !== null)
+      throw new TransactionError('key-exists', 'the key exists', key);
+    return {
+      key,
+      primary: this.#primary ?? key,
+      startTs: this.#startTs,
+      lockTtlMs: this.#lockTtlMs(),
+      minCommitTs: this.#minCommitTsFor(locking),
+      forUpdateTs: isNewer ? options.forUpdateTs : heldAt,
+      shouldNotExist: options.shouldNotExist === true && own === undefined,
+      returnValues: options.returnValues === true,
+      lockOnlyIfExists: options.onlyIfExists === true,
+      allowLockWithConflict: !skipsChanged(options),
+      isSentOnce: this.#context.router.hasShortcuts === true,
+      keepsPlace,
+    };
+  }
+
+  #lockTtlMs(): number {
+    return MANAGED_TTL_MS + ageMsOf(this.#context, this.#owner.start);
+  }
+
+  #leastCommitTs(): Ts {
+    return (this.#forUpdateTs + 1n) as Ts;
+  }
+
+  #minCommitTsFor({ readers }: Locking): Ts {
+    return readers === undefined ? this.#leastCommitTs() : SHARED_MIN_COMMIT_TS;
+  }
+
+  holdsLock(key: Key): boolean {
+    return this.#locked?.has(key) === true;
+  }
+
+  unlockLast(keys: readonly Key[]): ValueOrPromise<void> {
+    const locked = this.#locked;
+    if (locked === undefined || !this.#owner.isPessimistic) return undefined;
+    if (this.#tentative !== undefined) return chain(this.releaseTentative(), () => this.unlockLast(keys));
+    // Other locks name the primary, so it is released only with all of them.
+    const free = keys.length < locked.size ? keys.filter((key) => key !== this.#primary) : keys;
+    for (const key of free) {
+      locked.delete(key);
+      this.#values?.delete(key);
+      this.#shared?.delete(key);
+    }
+    if (locked.size === 0) {
+      this.#locked = undefined;
+      this.#primary = undefined;
+    }
+    return releaseLocks(this.#context, this.#startTs, free);
+  }
+
+  /**
+   * TiKV has no write intents, so pessimistic locks show the keys to locking reads (`tikv-locks/`). The commit does not
+   * need these locks, so a request that fails is not repeated.
+   */
+  async lockWrites(keys: readonly Key[]): Promise<void> {
+    const options = { forUpdateTs: this.#forUpdateTs, waitTimeoutMs: 0 };
+    const locking: Locking = { keys, options, patience: this.#waiter.patience(0), locked: [], values: new Map() };
+    const mayHold = new Set<Key>();
+    const groups = await this.#waiter.until(groupByRegion(this.#context.router, keys));
+    const lock = async ([region, group]: RegionGroup): Promise<void> =>
+      void (await this.#lockRun(region, group, locking, mayHold));
+    // The first lock chooses the primary key, which the others must name.
+    while (this.#primary === undefined && groups.length > 0) await lock(groups.pop()!);
+    await inParallel(groups, PARALLEL_REGIONS, lock);
+    if (mayHold.size > 0) await this.#releaseInBackground([...mayHold]);
+  }
+
+  /**
+   * In optimistic mode no lock is taken. The keys take part in the commit, which fails with a conflict if they have
+   * changed.
+   */
+  #lockOptimistically(locking: Locking): ValueOrPromise<LockResult> {
+    const { keys, options } = locking;
+    // A commit of new keys does not look at what a key holds, so a lock record would replace an existing value.
+    if (!this.#owner.writesNewKeys) {
+      this.#locked ??= new Map();
+      for (const key of keys) this.#locked.set(key, this.#startTs);
+    }
+    if (options.returnValues !== true && options.shouldNotExist !== true)
+      return { locked: keys, values: locking.values };
+    return chain(this.#owner.readerAt(this.#startTs).batchGet(keys), (values) => {
+      const existing = options.shouldNotExist === true ? keys.find((key) => values.has(key)) : undefined;
+      if (existing !== undefined) throw new TransactionError('key-exists', 'the key exists', existing);
+      return { locked: keys, values: options.returnValues === true ? values : NO_VALUES };
+    });
+  }
+
+  /** Releases all locks, including the tentative ones. */
+  releaseAll(): ValueOrPromise<void> {
+    const locked = this.#locked;
+    for (const key of this.#tentative?.keys() ?? []) locked?.set(key, this.#startTs);
+    this.forget();
+    if (locked === undefined || !this.#owner.isPessimistic) return undefined;
+    return releaseLocks(this.#context, this.#startTs, [...locked.keys()]);
+  }
+
+  /** Forgets the locks without releasing them. */
+  forget(): void {
+    this.#tentative = undefined;
+    this.#locked = undefined;
+    this.#values = undefined;
+  }
+}
+
+function keyMode(): 'key' {
+  return 'key';
+}
+
+/** The other reader probably holds the remaining keys too, so they are not requested. SKIP LOCKED must try each. */
+function hasMetReader({ readers, options }: Locking): boolean {
+  return readers !== undefined && readers.size > 0 && options.skipLocked !== true;
+}
+
+/** Returns whether the keys can be locked in batches, which return no per-key results. */
+function mayLockTogether({ returnValues, shouldNotExist, onlyIfExists }: LockOptions): boolean {
+  return onlyIfExists !== true && (returnValues !== true || shouldNotExist === true);
+}
+
+function lostLock(key: Key, commitTs: Ts): TransactionError {
+  return new TransactionError(
+    'aborted',
+    `the pessimistic lock was lost, and another transaction changed the key at ${commitTs}`,
+    key,
+  );
+}
+
+/**
+ * The error for a key that is locked on a version that the statement has not read, so the statement must be retried.
+ * The lock is kept so that the retry cannot conflict again, and so that other waiters keep waiting instead of failing
+ * one after another.
+ */
+function changedSince(key: Key, locking: Locking, commitTs: Ts): TransactionError {
+  const { forUpdateTs } = locking.options;
+  return new TransactionError(
+    'write-conflict',
+    `write conflict: the key changed at ${commitTs}, after for_update_ts ${forUpdateTs}; the lock was still acquired`,
+    key,
+  );
+}
+
+/** A key that has changed since `forUpdateTs` was locked while the statement ran, so SKIP LOCKED may pass it. */
+function skipsChanged({ skipLocked, returnValues }: LockOptions): boolean {
+  return skipLocked === true && returnValues !== true;
+}

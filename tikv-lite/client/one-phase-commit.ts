@@ -1,0 +1,172 @@
+/**
+ * One-phase commit, which writes the versions of a transaction with one Raft entry and no locks. One region must hold
+ * all its keys. A small transaction needs one prewrite request. A large one is passed in batches to a region of this
+ * process (`../txn/large-commits.ts`). Every other transaction, and every one that the region declines, uses two phases.
+ */
+
+import { isPromise, type Ts, type ValueOrPromise, yieldNow } from '../../base/index.ts';
+import { rangeContains } from '../kv/key-tree.ts';
+import type { Mutation } from '../mvcc/commands/prewrite.ts';
+import { RegionError } from '../raftstore/region-kv.ts';
+import type { LargeCommitBatch, PrewriteReply, RegionService } from '../txn/region-service.ts';
+import type { CommitState, Committed } from './commit-state.ts';
+import { isRetryable, mayHaveRun, regionFailure, waitAfter } from './failures.ts';
+import { asMany, type ManyMutations } from './mutations.ts';
+import { MAX_REMOTE_VALUE_BYTES } from './storage.ts';
+import { TwoPhaseCommit } from './two-phase-commit.ts';
+
+/** The limit on the data of one request. Above it, the region would write locks anyway. */
+export const ONE_PC_MAX_BYTES = 4 << 20;
+/** The limit on the keys of a large transaction, which the region latches in one step. */
+const MAX_LARGE_KEYS = 98_304;
+/** The size of a batch, which the region encodes in one event-loop iteration. */
+const BATCH_KEYS = 256;
+const BATCH_BYTES = 128 << 10;
+/** The number of batches whose keys are listed between two yields. */
+const BATCHES_PER_SLICE = 32;
+
+export class OnePhaseCommit {
+  readonly #state: CommitState;
+  readonly #twoPhase: TwoPhaseCommit;
+
+  constructor(state: CommitState) {
+    this.#state = state;
+    this.#twoPhase = new TwoPhaseCommit(state);
+  }
+
+  run(): ValueOrPromise<Committed> {
+    const { context, committing, few } = this.#state;
+    const { sizeBytes, buffer, hasUnlockedInserts, sharesKeys, references } = committing;
+    const bytes = hasUnlockedInserts === true ? buffer.contentBytes : sizeBytes;
+    if (few === undefined || bytes > ONE_PC_MAX_BYTES || buffer.longestValue > MAX_REMOTE_VALUE_BYTES)
+      return this.#runLarge();
+    // Shoal's stores keep the versions of a one-phase commit in order, but a remote store may be TiKV.
+    if (references !== undefined || (sharesKeys === true && context.router.isRemote)) return this.#twoPhase.run();
+    const located = context.router.locate(few[0]!.key);
+    if (!isPromise(located)) return this.#runFrom(located, few);
+    return located.then(
+      (first) => this.#runFrom(first, few),
+      (error: unknown) => this.#twoPhase.giveUp(error),
+    );
+  }
+
+  #runFrom(first: RegionService, few: readonly Mutation[]): ValueOrPromise<Committed> {
+    const last = few[few.length - 1]!.key;
+    const { end } = first.range;
+    if (end !== undefined && last >= end) return this.#twoPhase.run();
+    const { ranges } = this.#state.committing;
+    if (ranges?.needsValidation === true && ranges.readsWithin(first.range) === undefined) return this.#twoPhase.run();
+    const minCommitTs = this.#state.context.oracle.getTs();
+    if (!isPromise(minCommitTs)) return this.#prewrite(first, few, minCommitTs);
+    return minCommitTs.then(
+      (late) => this.#prewrite(first, few, late),
+      (error: unknown) => this.#twoPhase.giveUp(regionFailure(error)),
+    );
+  }
+
+  #prewrite(region: RegionService, few: readonly Mutation[], minCommitTs: Ts): ValueOrPromise<Committed> {
+    let reply: ValueOrPromise<PrewriteReply>;
+    try {
+      const { ranges } = this.#state.committing;
+      const reads = ranges?.needsValidation === true ? ranges.readsWithin(region.range) : undefined;
+      reply = region.prewrite(this.#state.request(few, { tryOnePc: true, minCommitTs, reads }));
+    } catch (error) {
+      return this.#failed(region, error);
+    }
+    if (!isPromise(reply)) return this.#replied(region, reply);
+    return reply.then(
+      (late) => this.#replied(region, late),
+      (error: unknown) => this.#failed(region, error),
+    );
+  }
+
+  #replied(region: RegionService, reply: PrewriteReply): ValueOrPromise<Committed> {
+    if (reply.kind === 'one-pc') {
+      this.#state.committing.ranges?.committedIn(region.range);
+      return { commitTs: reply.commitTs };
+    }
+    if (reply.kind === 'max-timestamp-not-synced')
+      return this.#retryAfter(this.#state.backOff.wait('max-timestamp', 'a new leader'));
+    if (reply.kind === 'failed' && this.#state.waitsFor(reply.errors))
+      return this.#retryAfter(this.#state.settleLocks(reply.errors));
+    if (reply.kind !== 'failed') return this.#twoPhase.run();
+    const [error] = reply.errors;
+    // A duplicate of the request could still commit once the lock is gone, unless a rollback record prevents it.
+    const isPassing = error?.kind === 'key-is-locked' || error?.kind === 'range-locked';
+    if ((isPassing || this.#state.committing.ranges?.needsValidation === true) && this.#state.context.router.isRemote)
+      this.#state.isOpen = true;
+    return this.#twoPhase.giveUp(this.#state.failureOf(error!));
+  }
+
+  async #failed(region: RegionService, error: unknown): Promise<Committed> {
+    this.#state.noteFailure(error, true);
+    // TiKV's Raft entry holds each key up to three times, so a transaction of long keys may not fit into one.
+    if (error instanceof RegionError && error.kind === 'raft-entry-too-large') return this.#twoPhase.run();
+    if (!isRetryable(error)) return this.#twoPhase.giveUp(regionFailure(error));
+    this.#state.context.router.failed(region, error);
+    return this.#retryAfter(waitAfter(error, this.#state.backOff));
+  }
+
+  async #retryAfter(wait: Promise<void>): Promise<Committed> {
+    try {
+      await wait;
+    } catch (error) {
+      return this.#twoPhase.giveUp(error);
+    }
+    return this.run();
+  }
+
+  async #runLarge(): Promise<Committed> {
+    const state = this.#state;
+    let commitTs: Ts | undefined;
+    try {
+      await state.requireValueSizes();
+      commitTs = await this.#tryLarge();
+    } catch (error) {
+      state.noteFailure(error, true);
+      // Two-phase commit repeats its requests until the region serves, and needs less room in the Raft log.
+      const mayGoOn = error instanceof RegionError && !mayHaveRun(error);
+      if (!mayGoOn) return this.#twoPhase.giveUp(regionFailure(error));
+    }
+    if (commitTs === undefined) return this.#twoPhase.run();
+    state.committing.buffer.release();
+    return { commitTs };
+  }
+
+  /** Returns undefined if nothing was written. */
+  async #tryLarge(): Promise<Ts | undefined> {
+    const { context, committing, primary, few } = this.#state;
+    const { buffer, ranges, references, writesNewKeys } = committing;
+    const mutations = this.#state.many ?? asMany(few!);
+    const needsValidation = references !== undefined || ranges?.needsValidation === true;
+    if (context.router.hasShortcuts !== true || needsValidation || writesNewKeys) return undefined;
+    if (mutations.length > MAX_LARGE_KEYS) return undefined;
+    const batches = await this.#batchesOf(mutations);
+    const region = await context.router.locate(primary);
+    const isOutside = ({ keys }: LargeCommitBatch): boolean =>
+      keys.length > 0 && !(rangeContains(region.range, keys[0]!) && rangeContains(region.range, keys.at(-1)!));
+    if (batches.some(isOutside)) return undefined;
+    const { contentBytes, longestValue } = buffer;
+    const commitTs = await region.shortcuts?.commitLarge({ batches, contentBytes, longestValue });
+    if (commitTs !== undefined) ranges?.committedIn(region.range);
+    return commitTs;
+  }
+
+  async #batchesOf(mutations: ManyMutations): Promise<readonly LargeCommitBatch[]> {
+    const state = this.#state;
+    const batches: LargeCommitBatch[] = [];
+    for (let at = 0; at < mutations.length; ) {
+      const [from, end] = [at, mutations.endOfPiece(at, BATCH_KEYS, BATCH_BYTES)];
+      at = end;
+      batches.push({
+        keys: mutations.keys(from, end),
+        request: (minCommitTs) => {
+          state.checkInterrupted();
+          return state.request(mutations.slice(from, end), { tryOnePc: true, minCommitTs });
+        },
+      });
+      if (batches.length % BATCHES_PER_SLICE === 0) await yieldNow(state.context.timers);
+    }
+    return batches;
+  }
+}

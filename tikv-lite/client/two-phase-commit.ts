@@ -1,0 +1,431 @@
+/**
+ * Two-phase commit and async commit, and the rollback of a commit that has failed. The keys that remain after the
+ * outcome is decided are committed in the background. A large transaction is prewritten and committed in batches,
+ * yielding between them so that other sessions are not delayed.
+ *
+ * If a request that can decide the outcome gets no response, the store may have executed it or may still do so. The
+ * client then reports failure only after it has written a rollback record on the primary key, which rules out a commit.
+ * If that write fails too, the outcome is 'undetermined'.
+ */
+
+import { type Key, MAX_TS, NO_TS, recoverWith, reportIfBug, type Ts, within } from '../../base/index.ts';
+import type { CommitRequest } from '../mvcc/commands/commit.ts';
+import type { Mutation } from '../mvcc/commands/prewrite.ts';
+import type { KeyError } from '../mvcc/key-error.ts';
+import type { Done, PrewriteReply, RegionService } from '../txn/region-service.ts';
+import { type BackOff, MAX_CLEAN_UP_BACK_OFF_MS, MAX_COMMIT_BACK_OFF_MS } from './back-off.ts';
+import { type ClientContext, newBackOff } from './client-context.ts';
+import type { CommitState, Committed, Committing } from './commit-state.ts';
+import { isRetryable, keyFailure, mayHaveWritten, regionFailure, waitAfter } from './failures.ts';
+import { type HeartBeatSender, keepAlive } from './heart-beats.ts';
+import { lockingKeys, type ManyMutations } from './mutations.ts';
+import { lockedRanges } from './prepared-transactions.ts';
+import { forEachRegion, inKeyBatches, inParallel, runYielding } from './region-groups.ts';
+import { type PreparedLocks, TransactionError } from './storage.ts';
+
+/** TiDB's bounds for async commit: every secondary is listed in the primary's lock. */
+const ASYNC_COMMIT_MAX_KEYS = 256;
+const ASYNC_COMMIT_MAX_KEY_BYTES = 4096;
+/**
+ * The size of one prewrite request (one log entry locally, client-go's size over the network) and the number of
+ * concurrent requests. A large local commit yields between requests and builds the next ones while the previous one is
+ * written.
+ */
+const LOCAL_BATCH = { keys: 128, bytes: 128 * 1024, atOnce: 2, pieces: 8 };
+const REMOTE_BATCH = { keys: 1024, bytes: 16 * 1024, atOnce: 16, pieces: 1 };
+/** The locks of a large transaction are written as sorted batches, which is much cheaper than removing them. */
+const LOCAL_RUN = { ...LOCAL_BATCH, keys: 512 };
+
+/**
+ * In a single process, a large transaction waits this long for its remaining keys to be committed. That work saturates
+ * the event loop, and until it ends, the session's next reads would have to resolve locks in competition with it.
+ */
+const SECONDARIES_WAIT_MS = 3000;
+
+/** A commit of this size may outlast its lock TTL, so it sends heartbeats. */
+const HEART_BEAT_BYTES = 8 << 20;
+
+interface PrewriteMode {
+  readonly isAsync: boolean;
+  readonly minCommitTs: Ts;
+}
+
+/** A slice of the mutations of a large transaction. */
+interface Piece {
+  readonly start: number;
+  readonly end: number;
+  /** All slices below this key are finished. */
+  readonly from: Key | undefined;
+}
+
+interface Batch {
+  readonly region: RegionService;
+  readonly mutations: readonly Mutation[];
+}
+
+export class TwoPhaseCommit implements HeartBeatSender {
+  readonly #state: CommitState;
+  readonly #batch: typeof LOCAL_BATCH;
+  /** The keys that may be locked by now. A large transaction counts them in `#begun` instead. */
+  #prewritten: Key[] = [];
+  #begun = 0;
+  #hasLocks = false;
+  /** The last wait for a range lock. */
+  #rangeWaits = Promise.resolve();
+
+  constructor(state: CommitState) {
+    this.#state = state;
+    this.#batch = state.context.router.isRemote ? REMOTE_BATCH : state.many === undefined ? LOCAL_BATCH : LOCAL_RUN;
+  }
+
+  async run(): Promise<Committed> {
+    const { sizeBytes, isPessimistic, hasUnlockedInserts } = this.#state.committing;
+    // A pessimistic transaction keeps its locks alive itself, if it has any.
+    const isLarge = hasUnlockedInserts === true || (sizeBytes > HEART_BEAT_BYTES && !isPessimistic);
+    if (isLarge) this.#state.context.heartBeats.add(this);
+    try {
+      return await this.#commitInBatches();
+    } finally {
+      if (isLarge) this.#state.context.heartBeats.delete(this);
+    }
+  }
+
+  /** Runs the prewrite of a two-phase commit, and stops there. */
+  async prepare(record: (locks: PreparedLocks) => Promise<void>): Promise<void> {
+    const mutations = this.#state.few ?? this.#state.many!;
+    try {
+      await this.#state.requireValueSizes();
+      const ranges = await lockedRanges(this.#state.context, mutations);
+      await record({
+        startTs: this.#state.committing.startTs,
+        primary: this.#state.primary,
+        keyCount: mutations.length,
+        ranges,
+      });
+      await this.#prewritePieces({ isAsync: false, minCommitTs: NO_TS });
+    } catch (error) {
+      await this.giveUp(regionFailure(error));
+    }
+  }
+
+  async #commitInBatches(): Promise<Committed> {
+    let minCommitTs: Ts | undefined;
+    this.#prewritten = [];
+    this.#begun = 0;
+    try {
+      const isAsync = this.#fitsAsyncCommit();
+      const lowest = isAsync ? await this.#state.context.oracle.getTs() : NO_TS;
+      minCommitTs = await this.#prewritePieces({ isAsync, minCommitTs: lowest });
+    } catch (error) {
+      return this.giveUp(regionFailure(error));
+    }
+    if (!this.#hasLocks) {
+      this.#state.committing.buffer.release();
+      return { commitTs: this.#state.committing.startTs };
+    }
+    const committed = minCommitTs === undefined ? await this.#commitPrimary() : { commitTs: minCommitTs };
+    const { background, router, timers } = this.#state.context;
+    const finished = this.#commitAll(committed.commitTs).catch(reportIfBug);
+    await background.run(() => finished);
+    if (this.#state.many !== undefined && !router.isRemote) await within(timers, SECONDARIES_WAIT_MS, finished);
+    return committed;
+  }
+
+  /** Returns the commit_ts of an async commit, or undefined for an ordinary two-phase commit. */
+  async #prewritePieces(mode: PrewriteMode): Promise<Ts | undefined> {
+    if (this.#state.few !== undefined) return this.#prewriteAll(this.#state.few, mode, this.#prewritten);
+    const many = this.#state.many!;
+    await runYielding(this.#state.context.timers, this.#batch.pieces, () => {
+      if (this.#begun === many.length) return undefined;
+      this.#state.checkInterrupted();
+      const from = this.#begun;
+      this.#begun = this.#endOfPiece(many, from, LOCAL_RUN.keys);
+      return this.#prewriteAll(many.slice(from, this.#begun), mode).then(() => undefined);
+    });
+    return undefined;
+  }
+
+  #endOfPiece(many: ManyMutations, from: number, localKeys: number): number {
+    const { keys, bytes, atOnce } = this.#batch;
+    if (this.#state.context.router.isRemote) return many.endOfPiece(from, keys * atOnce, bytes * atOnce);
+    return many.endOfPiece(from, localKeys, bytes);
+  }
+
+  /** Appends to `begun` the keys that may be locked from now on. */
+  async #prewriteAll(mutations: readonly Mutation[], mode: PrewriteMode, begun?: Key[]): Promise<Ts | undefined> {
+    let commitTs = NO_TS;
+    let isAsync = mode.isAsync;
+    await inParallel(await this.#batches(mutations), this.#batch.atOnce, async (batch) => {
+      this.#hasLocks ||= batch.mutations.some(({ op }) => op !== 'check-not-exists');
+      begun?.push(...lockingKeys(batch.mutations));
+      const promised = await this.#prewriteBatch(batch, { ...mode, isAsync });
+      if (promised === undefined) isAsync = false;
+      else if (promised > commitTs) commitTs = promised;
+    });
+    return isAsync ? commitTs : undefined;
+  }
+
+  async #prewriteBatch(batch: Batch, mode: PrewriteMode): Promise<Ts | undefined> {
+    for (;;) {
+      const secondaries = mode.isAsync ? this.#secondaries(batch.mutations) : undefined;
+      const request = this.#state.request(batch.mutations, {
+        tryOnePc: false,
+        minCommitTs: mode.minCommitTs,
+        secondaries,
+      });
+      let reply: PrewriteReply;
+      try {
+        reply = await batch.region.prewrite(request);
+      } catch (error) {
+        this.#state.noteFailure(error, mode.isAsync);
+        if (!isRetryable(error)) throw error;
+        this.#state.context.router.failed(batch.region, error);
+        await waitAfter(error, this.#state.backOff);
+        return this.#prewriteAll(batch.mutations, mode);
+      }
+      if (reply.kind === 'prewritten') return reply.minCommitTs === NO_TS ? undefined : reply.minCommitTs;
+      if (reply.kind === 'one-pc') return reply.commitTs;
+      if (reply.kind === 'max-timestamp-not-synced') await this.#state.backOff.wait('max-timestamp', 'a new leader');
+      else if (this.#state.waitsFor(reply.errors)) await this.#state.settleLocks(reply.errors);
+      else await this.#waitForRange(reply.errors[0]!);
+    }
+  }
+
+  /**
+   * Only a large transaction waits for a range lock, one key at a time. A small one has announced its writes or can be
+   * retried, and the locks of an async commit would block readers during the wait.
+   */
+  async #waitForRange(error: KeyError): Promise<void> {
+    const { untilWritable } = this.#state.committing;
+    if (error.kind !== 'range-locked' || this.#state.many === undefined || untilWritable === undefined)
+      throw this.#state.failureOf(error);
+    this.#rangeWaits = this.#rangeWaits.then(() => untilWritable(error.key));
+    await this.#rangeWaits;
+  }
+
+  /** The point of no return of a two-phase commit. */
+  async #commitPrimary(): Promise<Committed> {
+    const { startTs } = this.#state.committing;
+    const backOff = newBackOff(this.#state.context, MAX_COMMIT_BACK_OFF_MS);
+    // A commit whose response was lost may have succeeded, so it is retried with the same timestamp.
+    let commitTs: Ts | undefined;
+    for (;;) {
+      let done: Done;
+      let region: RegionService | undefined;
+      try {
+        commitTs ??= await this.#newCommitTs();
+        region = await this.#state.context.router.locate(this.#state.primary);
+        done = await region.commit({ keys: [this.#state.primary], startTs, commitTs });
+      } catch (error) {
+        this.#state.noteFailure(error, true);
+        if (!isRetryable(error)) return this.giveUp(regionFailure(error));
+        if (region !== undefined) this.#state.context.router.failed(region, error);
+        try {
+          await waitAfter(error, backOff);
+        } catch (exhausted) {
+          return this.giveUp(exhausted);
+        }
+        continue;
+      }
+      if (done.kind === 'ok') return { commitTs };
+      if (done.error.kind === 'commit-ts-expired') {
+        commitTs = undefined;
+        continue;
+      }
+      this.#state.isOpen = mayHaveWritten(done.error);
+      return this.giveUp(keyFailure(done.error));
+    }
+  }
+
+  async #newCommitTs(): Promise<Ts> {
+    const { bound, sharesKeys, ranges, references } = this.#state.committing;
+    // Skip one timestamp, which a store may already have chosen as another transaction's commit_ts.
+    if (sharesKeys === true) await this.#state.context.oracle.getTs();
+    const commitTs = await (references?.validate() ?? this.#state.context.oracle.getTs());
+    if (bound !== undefined && commitTs > bound.allowedUntil) await bound.allow(commitTs);
+    if (ranges?.needsValidation === true) await ranges.validate(commitTs);
+    return commitTs;
+  }
+
+  /** Commits all keys. Committing the primary again is harmless. */
+  #commitAll(commitTs: Ts): Promise<void> {
+    const { startTs } = this.#state.committing;
+    const backOff = newBackOff(this.#state.context, MAX_COMMIT_BACK_OFF_MS);
+    const commit = (keys: readonly Key[], told?: Pick<CommitRequest, 'known' | 'from'>): Promise<void> =>
+      forEachRegion(this.#state.context, keys, backOff, (region, group) =>
+        region.commit({ keys: group, startTs, commitTs, ...told }),
+      );
+    const many = this.#state.many;
+    if (many === undefined) return this.#lastOfAll(inKeyBatches(this.#state.context, this.#keys(), commit));
+    const { garbage, router } = this.#state.context;
+    const commitPiece = ({ start, end, from }: Piece): Promise<void> => {
+      if (router.hasShortcuts !== true || garbage.safePoint >= commitTs) return commit(many.keys(start, end));
+      // In a single process, pass the mutations again so that the store need not read them from the locks.
+      const mutations = many.slice(start, end);
+      const known = new Map(mutations.map((mutation) => [mutation.key, mutation]));
+      return commit(lockingKeys(mutations), { known, from });
+    };
+    return this.#lastOfAll(this.#forPieces(many, commitPiece));
+  }
+
+  /** Releases the write buffer when `work` ends. */
+  #lastOfAll(work: Promise<void>): Promise<void> {
+    return work.finally(() => this.#state.committing.buffer.release());
+  }
+
+  /** Calls `work`, in key order, for each slice of a large transaction that may hold locks. */
+  #forPieces(many: ManyMutations, work: (piece: Piece) => Promise<void>): Promise<void> {
+    /** The start offsets of the slices in progress. */
+    const open = new Set<number>();
+    let at = 0;
+    return runYielding(this.#state.context.timers, this.#batch.pieces, () => {
+      if (at >= this.#begun) return undefined;
+      const start = at;
+      open.add(start);
+      const [oldest = start] = open;
+      const [from] = many.keys(oldest, oldest + 1);
+      at = this.#endOfPiece(many, start, LOCAL_BATCH.keys);
+      return work({ start, end: Math.min(at, this.#begun), from }).then(() => void open.delete(start));
+    });
+  }
+
+  heartBeat(): Promise<void> {
+    return keepAlive(this.#state.context, this.#state.primary, this.#state.committing);
+  }
+
+  // Failure handling.
+
+  /** Rolls back and throws, unless the transaction turns out to be committed. */
+  async giveUp(error: unknown): Promise<Committed> {
+    if (this.#state.isOpen) {
+      const commitTs = await this.#closeOutcome(error);
+      if (commitTs !== undefined) {
+        await this.#state.context.background.run(() => this.#commitAll(commitTs));
+        return { commitTs };
+      }
+    }
+    try {
+      // An interrupted statement does not wait for the rollback.
+      await (this.#state.isInterrupted ? this.#state.context.background.run(() => this.#undo()) : this.#undo());
+    } catch (error) {
+      // The next transaction that meets the locks resolves them.
+      reportIfBug(error);
+    }
+    const isSettled = error instanceof TransactionError && error.kind === 'undetermined';
+    throw isSettled ? new TransactionError('unavailable', error.message) : error;
+  }
+
+  /**
+   * Writes a rollback record on the primary, or returns the commit_ts found there. Throws 'undetermined' if it can do
+   * neither.
+   */
+  async #closeOutcome(cause: unknown): Promise<Ts | undefined> {
+    const { startTs } = this.#state.committing;
+    const backOff = newBackOff(this.#state.context, MAX_CLEAN_UP_BACK_OFF_MS);
+    for (;;) {
+      let region: RegionService | undefined;
+      try {
+        region = await this.#state.context.router.locate(this.#state.primary);
+        const done = await region.batchRollback({ keys: [this.#state.primary], startTs });
+        if (done.kind === 'ok') return undefined;
+        if (done.error.kind === 'committed') return done.error.commitTs;
+        throw undetermined(cause);
+      } catch (error) {
+        if (!isRetryable(error)) throw undetermined(cause);
+        if (region !== undefined) this.#state.context.router.failed(region, error);
+        await waitAfter(error, backOff).catch(
+          recoverWith(() => {
+            throw undetermined(cause);
+          }),
+        );
+      }
+    }
+  }
+
+  async #undo(): Promise<void> {
+    const { startTs } = this.#state.committing;
+    const backOff = newBackOff(this.#state.context, MAX_CLEAN_UP_BACK_OFF_MS);
+    const rollBack = (piece: readonly Key[]): Promise<void> =>
+      forEachRegion(this.#state.context, piece, backOff, (region, keys) => region.batchRollback({ keys, startTs }));
+    const many = this.#state.many;
+    await this.#lastOfAll(
+      many === undefined
+        ? inKeyBatches(this.#state.context, this.#prewritten, rollBack)
+        : rollBack([this.#state.primary]).then(() => this.#removeLocks(many, backOff)),
+    );
+    await unlock(this.#state.context, this.#state.committing, backOff);
+  }
+
+  /** Removes the remaining locks. The primary is already rolled back, so unlocked keys need no rollback record. */
+  #removeLocks(many: ManyMutations, backOff: BackOff): Promise<void> {
+    const { startTs } = this.#state.committing;
+    return this.#forPieces(many, ({ start, end, from }) =>
+      forEachRegion(this.#state.context, many.keys(start, end), backOff, (region, keys) =>
+        region.resolveLock({ keys, startTs, commitTs: NO_TS, from }),
+      ),
+    );
+  }
+
+  #fitsAsyncCommit(): boolean {
+    const { sharesKeys, ranges, references } = this.#state.committing;
+    if (sharesKeys === true || ranges?.needsValidation === true || references !== undefined) return false;
+    if (this.#state.few === undefined || this.#state.few.length > ASYNC_COMMIT_MAX_KEYS) return false;
+    let keyBytes = 0;
+    for (const { key } of this.#state.few) keyBytes += key.length;
+    return keyBytes <= ASYNC_COMMIT_MAX_KEY_BYTES;
+  }
+
+  /** Returns the keys that a small transaction locks. */
+  #keys(): readonly Key[] {
+    return lockingKeys(this.#state.few ?? []);
+  }
+
+  /** Only the primary's lock lists the others; the others carry an empty list. */
+  #secondaries(mutations: readonly Mutation[]): readonly Key[] {
+    const hasPrimary = mutations.some((mutation) => mutation.key === this.#state.primary);
+    return hasPrimary ? this.#keys().filter((key) => key !== this.#state.primary) : [];
+  }
+
+  async #batches(mutations: readonly Mutation[]): Promise<Batch[]> {
+    const batches: Batch[] = [];
+    for (let from = 0, end = 0; from < mutations.length; from = end) {
+      const region = await this.#state.context.router.locate(mutations[from]!.key);
+      end = endOfBatch(mutations, from, region.range.end, this.#batch);
+      batches.push({ region, mutations: mutations.slice(from, end) });
+    }
+    return batches;
+  }
+}
+
+/** Releases the pessimistic locks of a transaction that did not commit. */
+export async function unlock(context: ClientContext, committing: Committing, backOff: BackOff): Promise<void> {
+  const { startTs, locked, isPessimistic } = committing;
+  if (!isPessimistic || locked === undefined) return;
+  await inKeyBatches(context, [...locked.keys()], (piece) =>
+    forEachRegion(context, piece, backOff, (region, keys) =>
+      region.pessimisticRollback({ keys, startTs, forUpdateTs: MAX_TS }),
+    ),
+  );
+}
+
+/** Returns the end of the batch that starts at `from` in the sorted mutations. A batch has at least one mutation. */
+function endOfBatch(
+  mutations: readonly Mutation[],
+  from: number,
+  below: Key | undefined,
+  max: typeof LOCAL_BATCH,
+): number {
+  const limit = Math.min(mutations.length, from + max.keys);
+  let end = from;
+  for (let roomBytes = max.bytes; end < limit; end++) {
+    const { key, value } = mutations[end]!;
+    roomBytes -= key.length + (value?.length ?? 0);
+    if (roomBytes < 0 || (below !== undefined && key >= below)) break;
+  }
+  return Math.max(end, from + 1);
+}
+
+function undetermined(cause: unknown): TransactionError {
+  const message = cause instanceof Error ? cause.message : String(cause);
+  return new TransactionError('undetermined', `the outcome of the commit is not known: ${message}`);
+}
