@@ -67,13 +67,10 @@ export async function startShoalCluster(environment: Environment = {}): Promise<
   const cluster = await startCluster({ stores: 1, gateways: 2, binlogs: 1, environment });
   const [first, second] = cluster.gateways;
   if (first === undefined || second === undefined) throw new Error('the cluster lacks a gateway');
-  const connection = await connect(first.port);
-  await eventually('the cluster accepts a source', async () => {
-    await firstRow(connection, 'SHOW MASTER STATUS');
-    await connection.query("CHANGE REPLICATION SOURCE TO SOURCE_HOST = '127.0.0.1'");
-    return (await firstRow(connection, 'SHOW MASTER STATUS'))['File'] !== undefined;
+  await untilAcceptsSource(first.port).catch(async (error: unknown) => {
+    await cluster.stop();
+    throw error;
   });
-  await connection.end();
   return {
     port: first.port,
     crash: async () => {
@@ -86,6 +83,16 @@ export async function startShoalCluster(environment: Environment = {}): Promise<
     },
     stop: () => cluster.stop(),
   };
+}
+
+async function untilAcceptsSource(port: number): Promise<void> {
+  const connection = await connect(port);
+  await eventually('the cluster accepts a source', async () => {
+    await firstRow(connection, 'SHOW MASTER STATUS');
+    await connection.query("CHANGE REPLICATION SOURCE TO SOURCE_HOST = '127.0.0.1'");
+    return (await firstRow(connection, 'SHOW MASTER STATUS'))['File'] !== undefined;
+  });
+  await connection.end();
 }
 
 async function startMariaDb(): Promise<TestServer> {
