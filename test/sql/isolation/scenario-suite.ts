@@ -70,7 +70,10 @@ function hasOtherVictim(steps: readonly Step[], expected: readonly string[], pla
   const at = actual.findIndex((got, step) => !matches(got, expected[step] ?? ''));
   const closer = played[at]?.waitedUntil;
   if (closer === undefined || !played[at]?.outcome.startsWith(DEADLOCK)) return false;
-  return expected[closer]?.startsWith(DEADLOCK) === true && !played[closer]?.outcome.startsWith(DEADLOCK);
+  // A stored program may catch the error, and return the word instead.
+  return (
+    /^(error 1213|deadlock)/.test(expected[closer] ?? '') && !matches(actual[closer] ?? '', expected[closer] ?? '')
+  );
 }
 
 /** Plays a scenario, and returns a line for each step whose result is not the expected one. */
