@@ -21,10 +21,10 @@ import type { Mutation } from '../mvcc/commands/prewrite.ts';
 import type { RegionService } from '../txn/region-service.ts';
 import { MAX_COMMIT_BACK_OFF_MS } from './back-off.ts';
 import { type ClientContext, newBackOff } from './client-context.ts';
+import { lockingKeys, type ManyMutations } from './commit/mutations.ts';
 import { isRetryable, keyFailure, regionFailure, waitAfter } from './failures.ts';
 import { MANAGED_TTL_MS } from './heart-beats.ts';
 import { CLEARED_TOGETHER } from './lock-resolver.ts';
-import { lockingKeys, type ManyMutations } from './mutations.ts';
 import type { PreparedLocks, PreparedTransactions } from './storage.ts';
 
 /** Keys that share this many bytes get one range. It is the prefix of a table's rows, or of its indexes. */

@@ -1,18 +1,18 @@
 /**
  * One-phase commit, which writes the versions of a transaction with one Raft entry and no locks. One region must hold
  * all its keys. A small transaction needs one prewrite request. A large one is passed in batches to a region of this
- * process (`../txn/large-commits.ts`). Every other transaction, and every one that the region declines, uses two phases.
+ * process (`../../txn/large-commits.ts`). Every other transaction, and every one that the region declines, uses two phases.
  */
 
-import { isPromise, type Ts, type ValueOrPromise, yieldNow } from '../../base/index.ts';
-import { rangeContains } from '../kv/key-tree.ts';
-import type { Mutation } from '../mvcc/commands/prewrite.ts';
-import { RegionError } from '../raftstore/region-kv.ts';
-import type { LargeCommitBatch, PrewriteReply, RegionService } from '../txn/region-service.ts';
+import { isPromise, type Ts, type ValueOrPromise, yieldNow } from '../../../base/index.ts';
+import { rangeContains } from '../../kv/key-tree.ts';
+import type { Mutation } from '../../mvcc/commands/prewrite.ts';
+import { RegionError } from '../../raftstore/region-kv.ts';
+import type { LargeCommitBatch, PrewriteReply, RegionService } from '../../txn/region-service.ts';
+import { isRetryable, mayHaveRun, regionFailure, waitAfter } from '../failures.ts';
+import { MAX_REMOTE_VALUE_BYTES } from '../storage.ts';
 import type { CommitState, Committed } from './commit-state.ts';
-import { isRetryable, mayHaveRun, regionFailure, waitAfter } from './failures.ts';
 import { asMany, type ManyMutations } from './mutations.ts';
-import { MAX_REMOTE_VALUE_BYTES } from './storage.ts';
 import { TwoPhaseCommit } from './two-phase-commit.ts';
 
 /** The limit on the data of one request. Above it, the region would write locks anyway. */

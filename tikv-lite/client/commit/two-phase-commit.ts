@@ -8,20 +8,20 @@
  * If that write fails too, the outcome is 'undetermined'.
  */
 
-import { type Key, MAX_TS, NO_TS, recoverWith, reportIfBug, type Ts, within } from '../../base/index.ts';
-import type { CommitRequest } from '../mvcc/commands/commit.ts';
-import type { Mutation } from '../mvcc/commands/prewrite.ts';
-import type { KeyError } from '../mvcc/key-error.ts';
-import type { Done, PrewriteReply, RegionService } from '../txn/region-service.ts';
-import { type BackOff, MAX_CLEAN_UP_BACK_OFF_MS, MAX_COMMIT_BACK_OFF_MS } from './back-off.ts';
-import { type ClientContext, newBackOff } from './client-context.ts';
+import { type Key, MAX_TS, NO_TS, recoverWith, reportIfBug, type Ts, within } from '../../../base/index.ts';
+import type { CommitRequest } from '../../mvcc/commands/commit.ts';
+import type { Mutation } from '../../mvcc/commands/prewrite.ts';
+import type { KeyError } from '../../mvcc/key-error.ts';
+import type { Done, PrewriteReply, RegionService } from '../../txn/region-service.ts';
+import { type BackOff, MAX_CLEAN_UP_BACK_OFF_MS, MAX_COMMIT_BACK_OFF_MS } from '../back-off.ts';
+import { type ClientContext, newBackOff } from '../client-context.ts';
+import { isRetryable, keyFailure, mayHaveWritten, regionFailure, waitAfter } from '../failures.ts';
+import { type HeartBeatSender, keepAlive } from '../heart-beats.ts';
+import { lockedRanges } from '../prepared-transactions.ts';
+import { forEachRegion, inKeyBatches, inParallel, runYielding } from '../region-groups.ts';
+import { type PreparedLocks, TransactionError } from '../storage.ts';
 import type { CommitState, Committed, Committing } from './commit-state.ts';
-import { isRetryable, keyFailure, mayHaveWritten, regionFailure, waitAfter } from './failures.ts';
-import { type HeartBeatSender, keepAlive } from './heart-beats.ts';
 import { lockingKeys, type ManyMutations } from './mutations.ts';
-import { lockedRanges } from './prepared-transactions.ts';
-import { forEachRegion, inKeyBatches, inParallel, runYielding } from './region-groups.ts';
-import { type PreparedLocks, TransactionError } from './storage.ts';
 
 /** TiDB's bounds for async commit: every secondary is listed in the primary's lock. */
 const ASYNC_COMMIT_MAX_KEYS = 256;

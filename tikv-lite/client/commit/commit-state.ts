@@ -1,19 +1,19 @@
 /** What the commit protocols share for one transaction: its writes, its requests, and what is known of their outcome. */
 
-import { type Key, NO_TS, type Ts, type ValueOrPromise } from '../../base/index.ts';
-import type { Mutation, PrewriteRequest } from '../mvcc/commands/prewrite.ts';
-import type { KeyError } from '../mvcc/key-error.ts';
-import { NEVER_EXPIRES } from '../mvcc/lock.ts';
-import type { RangeRead } from '../mvcc/range-lock.ts';
-import { type BackOff, MAX_PREWRITE_BACK_OFF_MS } from './back-off.ts';
-import { type ClientContext, newBackOff } from './client-context.ts';
-import { keyFailure, mayHaveRun, mayHaveWritten } from './failures.ts';
-import { ageMsOf, MANAGED_TTL_MS } from './heart-beats.ts';
+import { type Key, NO_TS, type Ts, type ValueOrPromise } from '../../../base/index.ts';
+import type { Mutation, PrewriteRequest } from '../../mvcc/commands/prewrite.ts';
+import type { KeyError } from '../../mvcc/key-error.ts';
+import { NEVER_EXPIRES } from '../../mvcc/lock.ts';
+import type { RangeRead } from '../../mvcc/range-lock.ts';
+import { type BackOff, MAX_PREWRITE_BACK_OFF_MS } from '../back-off.ts';
+import { type ClientContext, newBackOff } from '../client-context.ts';
+import { keyFailure, mayHaveRun, mayHaveWritten } from '../failures.ts';
+import { ageMsOf, MANAGED_TTL_MS } from '../heart-beats.ts';
+import type { RangeLocks } from '../range-locks.ts';
+import { type CommitBound, MAX_REMOTE_VALUE_BYTES, TransactionError } from '../storage.ts';
+import type { References } from '../tikv-locks/references.ts';
+import { valueLimitOf, valueTooLarge } from '../value-size.ts';
 import type { ManyMutations, Writes } from './mutations.ts';
-import type { RangeLocks } from './range-locks.ts';
-import { type CommitBound, MAX_REMOTE_VALUE_BYTES, TransactionError } from './storage.ts';
-import type { References } from './tikv-locks/references.ts';
-import { valueLimitOf, valueTooLarge } from './value-size.ts';
 
 export interface Committing extends Writes {
   readonly startTs: Ts;

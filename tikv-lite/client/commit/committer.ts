@@ -7,16 +7,16 @@
  * async commit, or after the commit of the primary key.
  */
 
-import { type KvPair, type ValueOrPromise, yieldNow } from '../../base/index.ts';
-import type { Mutation } from '../mvcc/commands/prewrite.ts';
-import { MAX_CLEAN_UP_BACK_OFF_MS } from './back-off.ts';
-import { ingestPairs } from './bulk-write.ts';
-import { type ClientContext, newBackOff } from './client-context.ts';
+import { type KvPair, type ValueOrPromise, yieldNow } from '../../../base/index.ts';
+import type { Mutation } from '../../mvcc/commands/prewrite.ts';
+import { MAX_CLEAN_UP_BACK_OFF_MS } from '../back-off.ts';
+import { ingestPairs } from '../bulk-write.ts';
+import { type ClientContext, newBackOff } from '../client-context.ts';
+import { MAX_NEW_KEYS } from '../membuffer.ts';
+import { MAX_REMOTE_VALUE_BYTES, type PreparedLocks } from '../storage.ts';
 import { CommitState, type Committed, type Committing, FEW_COMMITTED_KEYS } from './commit-state.ts';
-import { MAX_NEW_KEYS } from './membuffer.ts';
 import { type ManyMutations, manyMutationsOf, mutationsOf } from './mutations.ts';
 import { ONE_PC_MAX_BYTES, OnePhaseCommit } from './one-phase-commit.ts';
-import { MAX_REMOTE_VALUE_BYTES, type PreparedLocks } from './storage.ts';
 import { TwoPhaseCommit, unlock } from './two-phase-commit.ts';
 
 /** The batch size for new keys that no reader can see yet. */

@@ -4,10 +4,10 @@
  * mutations on demand.
  */
 
-import { cooperativeSort, type Key, type Ts, type YieldPoint } from '../../base/index.ts';
-import type { Mutation } from '../mvcc/commands/prewrite.ts';
-import type { BufferedWrite, Membuffer } from './membuffer.ts';
-import type { PackedWrites } from './packed-writes.ts';
+import { cooperativeSort, type Key, type Ts, type YieldPoint } from '../../../base/index.ts';
+import type { Mutation } from '../../mvcc/commands/prewrite.ts';
+import type { BufferedWrite, Membuffer } from '../membuffer.ts';
+import type { PackedWrites } from '../packed-writes.ts';
 
 export interface Writes {
   readonly isPessimistic: boolean;
