@@ -4,7 +4,17 @@ export { AssertionError, assert, assertNever, assertOpen, defined } from './asse
 export { isBug, RECOVERED_BUG, recoverWith, reportBugsTo, reportIfBug, reportIfDecoderBug } from './bugs.ts';
 export { ByteReader } from './codec/byte-reader.ts';
 export { ByteWriter } from './codec/byte-writer.ts';
-export { bufferOver, copyBytes, partOf, readBinary, readUtf8, viewOf, writeBinary, writeUtf8 } from './codec/bytes.ts';
+export {
+  bufferOver,
+  copyBytes,
+  partOf,
+  readBinary,
+  readUtf8,
+  utf8Room,
+  viewOf,
+  writeBinary,
+  writeUtf8,
+} from './codec/bytes.ts';
 export { keyFromBytes, keyOf, keyToBytes, nextKey, prefixNextKey, prefixRange, scratchKeyBytes } from './codec/key.ts';
 export {
   type Decoded,

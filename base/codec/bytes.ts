@@ -56,7 +56,18 @@ export function readBinary(bytes: Uint8Array, start: number, end: number): strin
   return latin1Slice.call(bytes, start, end);
 }
 
-/** Returns the number of bytes written. The caller must reserve three bytes per character. */
+/** From this length on, text is measured before it is written. */
+const LONG_TEXT = 4096;
+
+/**
+ * Returns the space to reserve for text in UTF-8. It is exact for long text, because V8 runs a full garbage collection
+ * whenever buffers have grown by some tens of megabytes, even if they are never filled.
+ */
+export function utf8Room(text: string): number {
+  return text.length < LONG_TEXT ? 3 * text.length : Buffer.byteLength(text);
+}
+
+/** Returns the number of bytes written. The caller must reserve `utf8Room` bytes. */
 export function writeUtf8(bytes: Uint8Array, at: number, text: string): number {
   return utf8Write.call(bytes, text, at, bytes.length - at);
 }

@@ -1,6 +1,6 @@
 /** Encodes rows in TiDB's row format v2. There is one encoder for each set of columns, shared by all sessions. */
 
-import { AssertionError, bufferOver, writeUtf8 } from '../../base/index.ts';
+import { AssertionError, bufferOver, utf8Room, writeUtf8 } from '../../base/index.ts';
 import type { ColumnInfo } from '../schema/schema.ts';
 import type { DateTime } from '../types/date-time.ts';
 import type { Datum } from '../types/datum.ts';
@@ -50,7 +50,8 @@ let view = new DataView(memory);
 function reserve(needed: number): void {
   if (needed <= scratch.length) return;
   const before = scratch;
-  renew(Math.max(needed, scratch.length * 2));
+  // The extra sixteenth keeps the columns after a long value from causing another copy of it.
+  renew(Math.max(needed + (needed >>> 4), scratch.length * 2));
   scratch.set(before);
 }
 
@@ -238,7 +239,7 @@ function writeText(text: string, at: number): number {
     }
     if (i === length) return at + length;
   }
-  reserve(at + length * 3);
+  reserve(at + utf8Room(text));
   return at + writeUtf8(scratch, at, text);
 }
 

@@ -44,9 +44,11 @@ export class ByteArena {
     return this.#memoryBytes;
   }
 
-  /** Appends the bytes and returns their address. */
+  /** Appends the bytes and returns their address. Long ones are not copied, so the caller must not modify them. */
   append(bytes: Uint8Array): number {
     const blocks = this.#blocks;
+    // A view of a much larger buffer would keep memory that the quota does not count.
+    if (bytes.length >= BLOCK_BYTES && bytes.buffer.byteLength - bytes.length < BLOCK_BYTES) return this.#adopt(bytes);
     if (bytes.length >= this.#roomBytes) this.#addBlock(bytes.length);
     const block = blocks[blocks.length - 1]!;
     const at = block.usedBytes;
@@ -54,6 +56,13 @@ export class ByteArena {
     block.usedBytes += bytes.length;
     this.#roomBytes -= bytes.length;
     return (blocks.length - 1) * BLOCK_BYTES + at;
+  }
+
+  #adopt(bytes: Uint8Array): number {
+    this.#roomBytes = 0;
+    this.#spillOldest();
+    this.#memoryBytes += bytes.length;
+    return (this.#blocks.push({ bytes: asBuffer(bytes), usedBytes: bytes.length, fileOffset: -1 }) - 1) * BLOCK_BYTES;
   }
 
   /** An oversized value gets its own block, so every value starts at an offset below BLOCK_BYTES. */

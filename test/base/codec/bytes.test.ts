@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { partOf, readBinary, readUtf8, writeBinary, writeUtf8 } from '../../../base/index.ts';
+import { partOf, readBinary, readUtf8, utf8Room, writeBinary, writeUtf8 } from '../../../base/index.ts';
 import { fc } from '../../support/fast-check.ts';
 
 test("texts and views are those of Buffer's own methods, up to the last byte of a view", () => {
@@ -19,4 +19,16 @@ test("texts and views are those of Buffer's own methods, up to the last byte of 
       assert.equal(readBinary(view, at, view.length), utf8.toString('latin1'));
     }),
   );
+});
+
+test('the room for text is always enough, and exact for long text', () => {
+  for (const character of ['a', 'é', '€', '😀', '\ud800']) {
+    for (const count of [1, 4095, 100_000]) {
+      const text = character.repeat(count);
+      const bytes = Buffer.alloc(utf8Room(text));
+      const written = writeUtf8(bytes, 0, text);
+      assert.ok(bytes.subarray(0, written).equals(Buffer.from(text)));
+      if (count === 100_000) assert.equal(bytes.length, written);
+    }
+  }
 });

@@ -102,3 +102,19 @@ test('keys are found after their tables have grown', () => {
 function* toIterable<T>(iterator: Iterator<T>): Generator<T> {
   for (let next = iterator.next(); next.done !== true; next = iterator.next()) yield next.value;
 }
+
+test('a long value is not copied, counts towards the memory, and spills like the others', async () => {
+  const { world, files } = await openFiles();
+  const writes = new PackedWrites(files, 3 << 20);
+  const values = [bytesOf(0), Buffer.alloc(2 << 20, 1), bytesOf(2), Buffer.alloc(2 << 20, 3), bytesOf(4)];
+  for (const [i, value] of values.entries()) {
+    const before = writes.memoryBytes;
+    writes.write(nameOf(i), value, i, false);
+    if (i !== 1) continue;
+    assert.equal(writes.get(nameOf(i))!.value!.buffer, value.buffer);
+    assert.ok(writes.memoryBytes - before >= value.length);
+  }
+  await world.run(1000);
+  assert.notEqual(writes.get(nameOf(1))!.value!.buffer, values[1]!.buffer);
+  for (const [i, value] of values.entries()) assert.equal(Buffer.compare(writes.get(nameOf(i))!.value!, value), 0);
+});
