@@ -58,15 +58,21 @@ export function withRoomFor(name: string, position: number, argument: CompiledNo
   });
 }
 
-const CUTTING = /^(?:left|right|mid|substr|regexp_substr|cast to length)/;
+/** The functions whose result may consist of substrings of the first argument. */
+const CUTTING =
+  /^(?:left|right|mid|substr|[lr]?trim|[lr]pad|insert|replace|regexp_(?:substr|replace)|extractvalue|json_(?:unquote|value)|cast to length)/;
+
+/** A string of at most this many characters takes about as much memory as a substring is charged anyway. */
+const SHORT_PARENT = 64;
 
 /**
- * Copies the result of a substring function. A V8 substring keeps its whole parent alive, but sorts and aggregations
- * account for it only by its own length.
+ * Copies the result of a substring function. A V8 substring keeps its whole parent alive, but the operators that retain
+ * values, such as sorts, joins and aggregations, account for it only by its own length.
  */
 export function withOwnText({ name, args: [text] }: CallExpression, result: CompiledNode): CompiledNode {
-  if (result.type.class !== 'string' || text === undefined || !needsRoom(text.type) || !CUTTING.test(name))
-    return result;
+  if (result.type.class !== 'string' || text === undefined || !CUTTING.test(name)) return result;
+  const { class: kind, length } = text.type;
+  if (kind !== 'json' && length >= 0 && length <= SHORT_PARENT) return result;
   const traits = { type: result.type, pure: true, quiet: true };
   return lift1(traits, result, (_context, part: Datum) => (typeof part === 'string' ? detachString(part) : part));
 }
