@@ -5,7 +5,15 @@
 
 import { chain, type Key, type KeyRange, type KvPair, nextKey, type ValueOrPromise } from '../../base/index.ts';
 import { rangeContains } from '../kv/key-tree.ts';
-import type { KvCache, KvEngine, KvEngineState, KvSnapshot, WriteOperation, WriteOptions } from '../kv/kv-engine.ts';
+import type {
+  EngineMemory,
+  KvCache,
+  KvEngine,
+  KvEngineState,
+  KvSnapshot,
+  WriteOperation,
+  WriteOptions,
+} from '../kv/kv-engine.ts';
 import { mergePage, type PendingPair, TOMBSTONE } from '../kv/merge-scan.ts';
 import type { PackedPage } from '../kv/packed-pairs.ts';
 import type { SortedBatch } from '../kv/sorted-batch.ts';
@@ -94,6 +102,11 @@ export class CachedEngine implements KvEngine, KvCache {
 
   get pendingBytes(): number {
     return this.#inner.pendingBytes;
+  }
+
+  get memory(): EngineMemory | undefined {
+    const { memory } = this.#inner;
+    return memory && { ...memory, rangeCacheBytes: this.#cache.sizeBytes };
   }
 
   get cacheStatistics(): { readonly hits: number; readonly misses: number; readonly sizeBytes: number } {
@@ -252,6 +265,10 @@ export class CachedEngine implements KvEngine, KvCache {
 
   recover(): Promise<boolean> {
     return this.#inner.recover();
+  }
+
+  async compactRange(start: Key, end: Key): Promise<void> {
+    await this.#inner.compactRange?.(start, end);
   }
 
   async destroyRange(range: KeyRange): Promise<void> {

@@ -3,7 +3,7 @@
  * keys, except inside `Region`.
  */
 
-import type { Key, KeyRange, RegionId } from '../../base/index.ts';
+import type { Key, KeyRange, RegionId, StoreId } from '../../base/index.ts';
 import {
   type PdAdmin,
   type PdClient,
@@ -42,6 +42,11 @@ export interface SplitResult {
   readonly newRegions: number;
 }
 
+export interface CompactionFailure {
+  readonly storeId: StoreId;
+  readonly reason: string;
+}
+
 /** Every call may reject with PdError. */
 export interface ClusterView extends PdAdmin {
   readonly isTikv?: boolean;
@@ -52,6 +57,11 @@ export interface ClusterView extends PdAdmin {
   split(keys: readonly Key[]): Promise<SplitResult>;
   /** Scatters regions over the stores. Resolves once the scattering has started. */
   scatter(regionIds: readonly RegionId[]): Promise<void>;
+  /**
+   * Rewrites the ranges on every store that holds them, which frees the space of deleted data. Returns the stores that
+   * failed. `checkInterrupted` stops it by throwing. Absent where Shoal has no access to the stores' files.
+   */
+  compact?(ranges: readonly KeyRange[], checkInterrupted: () => void): Promise<readonly CompactionFailure[]>;
 }
 
 /** The number of regions requested from PD at a time. */

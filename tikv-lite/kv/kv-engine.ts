@@ -76,7 +76,18 @@ export interface KvSnapshot extends KvReader {
  */
 export type KvEngineState = 'open' | 'refusing' | 'reopening' | 'damaged' | 'closed';
 
+/** The memory that an engine on disk uses at present. */
+export interface EngineMemory {
+  readonly rangeCacheBytes?: number;
+  readonly blockCacheBytes: number;
+  /** The indexes and Bloom filters of the tables. */
+  readonly indexBytes: number;
+  /** LevelDB's own memtables take about as much again. */
+  readonly memtableBytes: number;
+}
+
 export interface KvEngine extends KvReader {
+  readonly memory?: EngineMemory | undefined;
   readonly state: KvEngineState;
   /** The bytes accepted by `write` that have not reached the database yet. Writers wait while this is high. */
   readonly pendingBytes: number;
@@ -95,6 +106,8 @@ export interface KvEngine extends KvReader {
   recover(): Promise<boolean>;
   /** Removes a range. It is not atomic, so it is only for unreachable data. Rejects with DiskError. */
   destroyRange(range: KeyRange): Promise<void>;
+  /** Rewrites the files of a range without their obsolete entries. No data changes. Rejects with DiskError. */
+  compactRange?(start: Key, end: Key): Promise<void>;
   /** Returns the approximate size of the range on disk, which may not include recent writes. */
   approximateSizeBytes(range: KeyRange): ValueOrPromise<number>;
   /** Writes what is pending and releases the files. Reads and writes after it throw. */

@@ -1,12 +1,13 @@
 /**
- * Tracks ranges with many recent deletions, to trigger manual compactions. LevelDB reclaims deleted data only when it
+ * Tracks ranges with many or large recent deletions, to trigger manual compactions. LevelDB reclaims deleted data only when it
  * compacts those tables, which it does by itself only as more is written there. Until then scans step over every
  * tombstone.
  */
 
-import { type Key, type KeyRange, nextKey } from '../../base/index.ts';
+import { type Key, nextKey } from '../../base/index.ts';
+import { type CompactedRange, DeletionSample, type RangeProbe } from './deletion-sample.ts';
 
-/** Fewer are left to LevelDB. */
+/** This many tombstones slow down scans, however little space they take. */
 const MANY_DELETIONS = 10_000;
 /** The threshold for the total size of destroyed ranges, because SQL tables may be small and many. */
 const MANY_DESTROYED_BYTES = 8 << 20;
@@ -14,11 +15,6 @@ const MANY_DESTROYED_BYTES = 8 << 20;
 const MAX_DESTROYED = 1000;
 /** The bytes that a compaction may rewrite per deletion, so sparse deletions in a large table wait for more. */
 const REWRITTEN_PER_DELETION = 1024;
-
-export interface CompactedRange {
-  readonly start: Key;
-  readonly end: Key;
-}
 
 interface Stretch {
   first: Key;
@@ -29,11 +25,19 @@ interface Stretch {
 export class Deletions {
   /** Keyed by the first byte of the keys, because column families are far apart. */
   readonly #stretches = new Map<string, Stretch>();
+  /** The deletions since the last `take`, by column family. */
+  #samples = new Map<string, DeletionSample>();
   #destroyed: CompactedRange[] = [];
   #destroyedBytes = 0;
 
   note(key: Key): void {
     const family = key.charAt(0);
+    let sample = this.#samples.get(family);
+    if (sample === undefined) {
+      sample = new DeletionSample();
+      this.#samples.set(family, sample);
+    }
+    sample.note(key);
     const stretch = this.#stretches.get(family);
     if (stretch === undefined) {
       this.#stretches.set(family, { first: key, last: key, count: 1 });
@@ -44,22 +48,31 @@ export class Deletions {
     else if (key > stretch.last) stretch.last = key;
   }
 
-  get areMany(): boolean {
-    for (const { count } of this.#stretches.values()) if (count >= MANY_DELETIONS) return true;
-    return false;
+  /** Whether keys were deleted since the last `take`. */
+  get areNew(): boolean {
+    return this.#samples.size > 0;
   }
 
-  /** Returns and forgets the ranges that are worth compacting, given their size from `sizeOf`. */
-  async take(sizeOf: (range: KeyRange) => Promise<number>): Promise<readonly CompactedRange[]> {
+  /** Returns and forgets the ranges that are worth compacting. */
+  async take(probe: RangeProbe): Promise<readonly CompactedRange[]> {
+    const samples = this.#samples;
+    this.#samples = new Map();
     const ranges: CompactedRange[] = [];
-    for (const [family, { first, last, count }] of [...this.#stretches]) {
-      if (count < MANY_DELETIONS) continue;
-      const range = { start: first, end: nextKey(last) };
-      if ((await sizeOf(range)) > count * REWRITTEN_PER_DELETION) continue;
-      this.#stretches.delete(family);
-      ranges.push(range);
+    for (const [family, sample] of samples) {
+      const crowded = this.#takeCrowded(family, probe);
+      ranges.push(...(crowded === undefined ? await sample.garbageRanges(probe) : [crowded]));
     }
     return ranges;
+  }
+
+  /** Returns the range of all deletions in the family, if they are many and dense. */
+  #takeCrowded(family: string, probe: RangeProbe): CompactedRange | undefined {
+    const stretch = this.#stretches.get(family);
+    if (stretch === undefined || stretch.count < MANY_DELETIONS) return undefined;
+    const range = { start: stretch.first, end: nextKey(stretch.last) };
+    if (probe.sizeOf(range) > stretch.count * REWRITTEN_PER_DELETION) return undefined;
+    this.#stretches.delete(family);
+    return range;
   }
 
   /** Records a destroyed range that occupied `sizeBytes` in SSTables. */

@@ -17,19 +17,28 @@ import {
   type KeyRange,
   type KvPair,
   keyToBytes,
+  nextKey,
   reportIfBug,
   type TimerHandle,
   type ValueOrPromise,
   yieldNow,
 } from '../../base/index.ts';
-import type { KvEngine, KvEngineState, KvSnapshot, WriteOperation, WriteOptions } from '../kv/kv-engine.ts';
+import type {
+  EngineMemory,
+  KvEngine,
+  KvEngineState,
+  KvSnapshot,
+  WriteOperation,
+  WriteOptions,
+} from '../kv/kv-engine.ts';
 import type { PackedPage } from '../kv/packed-pairs.ts';
 import { type Database, isCorruption, openDatabase, toDiskError } from './database.ts';
 import { DeferredBulkWrites } from './deferred-bulk-writes.ts';
 import { DeferredUnlink } from './deferred-unlink.ts';
-import { type CompactedRange, Deletions } from './deleted-ranges.ts';
+import { Deletions } from './deleted-ranges.ts';
+import type { CompactedRange, RangeProbe } from './deletion-sample.ts';
 import { LevelBatch } from './level-batch.ts';
-import { type EngineMemory, LevelReader, type LevelReaderOptions } from './level-reader.ts';
+import { LevelReader, type LevelReaderOptions } from './level-reader.ts';
 import { type StoredFiles, truncateFile, verifyStoredFiles } from './recovery/stored-files.ts';
 import { type QueuedBatch, WriteQueue } from './write-queue.ts';
 
@@ -53,7 +62,7 @@ const LINGER_MAX_BYTES = 256 << 10;
 const MAX_MEMTABLE_AT_DESTROY_BYTES = 8 << 20;
 /** The keys that `destroyRange` deletes in one event-loop iteration. */
 const DESTROYED_PAGE_KEYS = 4096;
-/** How long after many deletions their ranges are compacted. */
+/** How long after deletions their ranges are examined, and compacted if that is worthwhile. */
 const COMPACT_DELETIONS_AFTER_MS = 5000;
 /** A key below all column families. Compacting it touches no SSTable and only flushes the memtable. */
 const BELOW_ALL = Buffer.from([0]);
@@ -83,6 +92,8 @@ export class LevelEngine implements KvEngine {
   readonly #deletions = new Deletions();
   /** Set while a compaction is scheduled or running. */
   #compaction: TimerHandle | undefined;
+  /** The end of the latest `compactRange`. They run one at a time, because each occupies a thread of libuv. */
+  #manualCompaction: Promise<void> = Promise.resolve();
 
   constructor(options: LevelEngineOptions) {
     const { directory, disk, timers } = options;
@@ -267,6 +278,27 @@ export class LevelEngine implements KvEngine {
     await this.#compact(this.#deletions.takeDestroyed());
   }
 
+  compactRange(start: Key, end: Key): Promise<void> {
+    const compacted = this.#manualCompaction.then(() => this.#rewrite({ start, end }));
+    this.#manualCompaction = compacted.catch(reportIfBug);
+    return compacted;
+  }
+
+  /**
+   * LevelDB rewrites a table of the last level only if a newer table overlaps it. Deleting an absent key at each end of
+   * the range makes such a table.
+   */
+  async #rewrite(range: CompactedRange): Promise<void> {
+    if (this.#state !== 'open') throw this.#refusal();
+    const deletions = [range.start, range.end].map((bound): WriteOperation => {
+      let key = bound;
+      while (this.get(key) !== undefined) key = nextKey(key);
+      return { kind: 'delete', key };
+    });
+    await Promise.all([this.write(deletions, { sync: false }), this.#compact([range])]);
+    if (this.state !== 'open') throw this.#refusal();
+  }
+
   /** Compacts the ranges without blocking reads and writes. */
   async #compact(ranges: readonly CompactedRange[]): Promise<void> {
     try {
@@ -336,7 +368,7 @@ export class LevelEngine implements KvEngine {
       () => {
         this.#queue.written();
         if (this.#state !== 'open') this.#queue.fail(this.#refusal());
-        if (this.#compaction === undefined && this.#deletions.areMany) this.#compactSoon();
+        this.#compactSoon();
         this.#pumpSoon();
       },
       (error: unknown) => {
@@ -356,9 +388,11 @@ export class LevelEngine implements KvEngine {
   }
 
   #compactSoon(): void {
+    if (this.#compaction !== undefined || !this.#deletions.areNew || this.#state !== 'open') return;
     this.#compaction = this.#options.timers.after(COMPACT_DELETIONS_AFTER_MS, () => {
       const done = (): void => {
         this.#compaction = undefined;
+        this.#compactSoon();
       };
       // If the compaction fails, the next write reports the error.
       this.#compactDeletions().then(done, done);
@@ -366,8 +400,11 @@ export class LevelEngine implements KvEngine {
   }
 
   async #compactDeletions(): Promise<void> {
-    if (this.#state === 'open')
-      await this.#compact(await this.#deletions.take(async (range) => this.approximateSizeBytes(range)));
+    const probe: RangeProbe = {
+      sizeOf: (range) => this.approximateSizeBytes(range),
+      firstKeyOf: async (range) => (await this.scan(range, 1, false))[0]?.key,
+    };
+    if (this.#state === 'open') await this.#compact(await this.#deletions.take(probe));
   }
 
   #fail(error: unknown): DiskError {

@@ -13,7 +13,7 @@ import {
   type ValueOrPromise,
 } from '../../base/index.ts';
 import { forgetSpareMemory } from '../kv/buffer-pool.ts';
-import type { KvSnapshot } from '../kv/kv-engine.ts';
+import type { EngineMemory, KvSnapshot } from '../kv/kv-engine.ts';
 import type { PackedPage } from '../kv/packed-pairs.ts';
 import { DamageMarker, damagedFile, type MarkerDisk } from './checksums/damage-marker.ts';
 import { Scrub } from './checksums/scrub.ts';
@@ -40,13 +40,6 @@ export interface ReaderEvents {
   damaged(error: DiskError): void;
   /** Called after memtables were dropped, because the SSTables have their writes. */
   memtablesDropped(): void;
-}
-
-/** The memory that the engine uses now. LevelDB's own memtables take about `memtableBytes` again. */
-export interface EngineMemory {
-  readonly blockCacheBytes: number;
-  readonly indexBytes: number;
-  readonly memtableBytes: number;
 }
 
 const BLOCK_CACHE_BYTES = 64 << 20;

@@ -1,0 +1,84 @@
+/**
+ * Manual compaction of the user keys in some ranges, for OPTIMIZE TABLE. It changes no data, so each store does it by
+ * itself, without Raft. The work is divided into steps, between which the caller can stop.
+ */
+
+import type { Key, KeyRange } from '../../base/index.ts';
+import type { KvEngine } from '../kv/kv-engine.ts';
+import { FAMILIES, familyRange } from '../mvcc/keys.ts';
+
+/** A step rewrites about this much. */
+const STEP_BYTES = 256 << 20;
+/** A smaller range is not worth rewriting the SSTables that it shares with its neighbors. */
+const MIN_BYTES = 64 << 10;
+/** The search for the end of a step considers this many bytes of the keys. */
+const SEARCHED_KEY_BYTES = 64;
+
+interface BoundedRange {
+  readonly start: Key;
+  readonly end: Key;
+}
+
+/** Runs one step, and returns the cursor of the next one, or undefined after the last. The first cursor is ''. */
+export type CompactionStep = (cursor: Key) => Promise<Key | undefined>;
+
+/** Returns the ranges of all column families in key order, with adjacent ones joined. */
+function engineRanges(ranges: readonly KeyRange[]): readonly BoundedRange[] {
+  const all = FAMILIES.flatMap((family) => ranges.map((range) => familyRange(family, range) as BoundedRange));
+  const joined: BoundedRange[] = [];
+  for (const range of all.sort((a, b) => (a.start < b.start ? -1 : 1))) {
+    const last = joined.at(-1);
+    if (last?.end === range.start) joined[joined.length - 1] = { start: last.start, end: range.end };
+    else joined.push(range);
+  }
+  return joined;
+}
+
+function numberOf(key: Key): bigint {
+  const bytes = Buffer.alloc(SEARCHED_KEY_BYTES);
+  bytes.write(key, 'latin1');
+  return BigInt(`0x${bytes.toString('hex')}`);
+}
+
+function keyOfNumber(number: bigint): Key {
+  return Buffer.from(number.toString(16).padStart(2 * SEARCHED_KEY_BYTES, '0'), 'hex').toString('latin1') as Key;
+}
+
+/** Bisects the key space for a key that has between one and two times `stepBytes` before it in the range. */
+async function endOfStep(engine: KvEngine, { start, end }: BoundedRange, stepBytes: number): Promise<Key> {
+  let found = end;
+  for (let [low, high] = [numberOf(start), numberOf(end)]; high - low > 1n; ) {
+    const middle = (low + high) / 2n;
+    const sizeBytes = await engine.approximateSizeBytes({ start, end: keyOfNumber(middle) });
+    if (sizeBytes < stepBytes) {
+      low = middle;
+      continue;
+    }
+    high = middle;
+    found = keyOfNumber(middle);
+    if (sizeBytes <= 2 * stepBytes) break;
+  }
+  return found;
+}
+
+/** Implements a `CompactionStep`. Rejects with DiskError. */
+export async function compactKeys(
+  engine: KvEngine,
+  ranges: readonly KeyRange[],
+  cursor: Key,
+  stepBytes = STEP_BYTES,
+): Promise<Key | undefined> {
+  if (engine.compactRange === undefined) return undefined;
+  // The sizes cover only SSTables.
+  if (cursor === '') await engine.flush();
+  for (const { start, end } of engineRanges(ranges)) {
+    if (end <= cursor) continue;
+    const rest = { start: start < cursor ? cursor : start, end };
+    const sizeBytes = await engine.approximateSizeBytes(rest);
+    if (sizeBytes < MIN_BYTES) continue;
+    const stepEnd = sizeBytes > 2 * stepBytes ? await endOfStep(engine, rest, stepBytes) : end;
+    await engine.compactRange(rest.start, stepEnd);
+    return stepEnd;
+  }
+  return undefined;
+}
