@@ -56,10 +56,9 @@ export type {
   TlsClientOptions,
 } from './env/env.ts';
 export { DiskError } from './env/env.ts';
-export { hasHeapHeadroom, registerHeapCache, relieveHeap } from './env/heap-headroom.ts';
+export { hasHeapHeadroom, isHeapTight, registerHeapCache, relieveHeap, YOUNG_BYTES } from './env/heap-headroom.ts';
 export { InterruptibleWaits } from './env/interruptible-waits.ts';
 export { type FileImage, MemoryDisk } from './env/memory-disk.ts';
-export { type MemoryShares, memoryShares } from './env/memory-shares.ts';
 export { openFilesLimit } from './env/open-files.ts';
 export {
   type NewFile,
@@ -128,6 +127,18 @@ export {
   physicalMsOf,
 } from './ids.ts';
 export { createLogger, type Logger, type LogLevel, type LogOptions } from './log.ts';
+export { apportion } from './memory/apportion.ts';
+export { paceHeap } from './memory/heap-pacing.ts';
+export { MemoryBudget, type MemoryUse } from './memory/memory-budget.ts';
+export {
+  defaultBudgetMb,
+  type MemoryNeeds,
+  type MemoryOverrides,
+  type MemoryPlan,
+  MIN_SERVER_BUDGET_MB,
+  planMemory,
+} from './memory/memory-plan.ts';
+export { heapBytesFor, type MemoryShares, memoryShares } from './memory/memory-shares.ts';
 export { type Counter, type Gauge, type Histogram, Metrics, type MetricValue } from './metrics.ts';
 export { Opened } from './opened.ts';
 export { readableLine } from './readable-log.ts';

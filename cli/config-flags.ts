@@ -8,6 +8,7 @@ import { CONFIG_KEYS, type ConfigKey, type ConfigurableCommand, type KeyName } f
 type Flags = Readonly<Record<string, KeyName>>;
 
 const LOG: Flags = { '--log-level <level>': 'log.level' };
+const MEMORY: Flags = { '--memory-budget-mb <size>': 'limits.memory-budget-mb' };
 const PD: Flags = { '--pd <host:port,…>': 'pd.endpoints' };
 const TLS: Flags = {
   '--ca <file>': 'security.ca-path',
@@ -26,6 +27,7 @@ const SQL: Flags = {
   '--mysql-version <version>': 'server.mysql-version',
   '--strict-compatibility': 'server.strict-compatibility',
   '--hold-upgrade': 'server.hold-upgrade',
+  ...MEMORY,
   ...LOG,
 };
 
@@ -37,6 +39,7 @@ function nodeFlags(table: 'pd' | 'store' | 'binlog' | 'columnar'): Flags {
     '--status-port <port>': `${table}.status-port`,
     ...TLS,
     '--cert-allowed-cn <name,…>': 'security.cert-allowed-cn',
+    ...MEMORY,
     ...LOG,
   };
 }
@@ -91,6 +94,11 @@ export function parseCount(text: string): number {
   return Number(text);
 }
 
+export function parseMegabytes(text: string): number {
+  if (!/^\d+$/.test(text)) throw new InvalidArgumentError('Expected a whole number of MiB, such as 2048.');
+  return Number(text);
+}
+
 function keyNamed(name: KeyName): ConfigKey {
   const key = CONFIG_KEYS.get(name);
   assert(key !== undefined, `unknown configuration key ${name}`);
@@ -113,6 +121,7 @@ export function withConfigFlags(command: Command, name: ConfigurableCommand): Co
     const option = new Option(flag in ALIASES ? `${ALIASES[flag]}, ${flag}` : flag, helpFor(key));
     if (flag.endsWith('<port>')) option.argParser(parsePort);
     if (flag.endsWith('<count>')) option.argParser(parseCount);
+    if (flag.endsWith('<size>')) option.argParser(parseMegabytes);
     command.addOption(option);
   }
   return command.option('--config <file>', 'a TOML configuration file; see docs/configuration.md');

@@ -255,9 +255,9 @@ const store = z.strictObject({
     'The location of the store, such as zone=z1,host=h1. PD uses it to place replicas.',
   ),
   'range-cache-mb': key(
-    megabytes.default(256),
+    optionalMegabytes.default(0),
     STORAGE,
-    "The size of the in-memory cache of hot key ranges. It is capped at a fifth of Node's heap limit.",
+    'The size of the in-memory cache of hot key ranges. 0 means a share of the memory budget.',
   ),
   shortcuts: key(
     z.enum(['on', 'off']).default('on'),
@@ -270,9 +270,9 @@ const store = z.strictObject({
     "For tests: identify as TiKV, serve only TiKV's methods and fields, and send the change feed as TiKV does. It must be the same on all stores from the start of the cluster.",
   ),
   'block-cache-mb': key(
-    megabytes.default(128),
+    optionalMegabytes.default(0),
     STORAGE,
-    'The memory for blocks, indexes and Bloom filters of the data files.',
+    'The memory for blocks, indexes and Bloom filters of the data files. 0 means a share of the memory budget.',
   ),
   'region-split-mb': key(
     megabytes.default(256),
@@ -320,15 +320,20 @@ const security = z
   });
 
 const limits = z.strictObject({
+  'memory-budget-mb': key(
+    optionalMegabytes.default(0),
+    SERVER_COMMANDS,
+    "The memory in MiB for the process and its children, or 0 for 80% of the machine's or the container's memory. It [sizes](memory.md) the caches, the write buffers, statements and helper processes.",
+  ),
   'statement-memory-mb': key(
-    megabytes.default(512),
+    optionalMegabytes.default(0),
     SQL,
-    'The memory limit of one statement. A statement spills to disk at half of the limit, and fails with error 1037 if it still exceeds the limit. A small heap lowers the limit.',
+    'The memory limit of one statement. A statement spills to disk at half of the limit, and fails with error 1037 if it still exceeds the limit. 0 means a share of the memory budget. It is capped at a quarter of the heap limit.',
   ),
   'server-memory-mb': key(
-    megabytes.default(2048),
+    optionalMegabytes.default(0),
     SQL,
-    "The memory limit of all running statements together. It is capped at a third of Node's heap limit.",
+    'The memory limit of all running statements together. 0 means a share of the memory budget. It is capped at a third of the heap limit.',
   ),
 });
 
@@ -341,7 +346,7 @@ const helper = z.strictObject({
   'memory-mb': key(
     optionalMegabytes.default(0),
     COLUMNAR,
-    "The heap limit of a helper process. 0 means a quarter of the machine's memory, between 256 and 4096.",
+    'The heap limit of each helper process, and of the process for columnar replicas. 0 means a share of the memory budget.',
   ),
 });
 
@@ -354,12 +359,12 @@ const columnar = z.strictObject({
   'memory-mb': key(
     optionalMegabytes.default(0),
     COLUMNAR,
-    "The memory limit of all columnar replicas together, including the cache of their files. 0 means a quarter of the machine's memory. A replica may be many times larger.",
+    'The memory limit of all columnar replicas together, including the cache of their files. 0 means a share of the memory budget. A replica may be many times larger.',
   ),
   threads: key(
     z.number().int().min(0).max(256).default(0),
     COLUMNAR,
-    "The number of threads that queries on columnar replicas may use together. 0 means half of the machine's cores, and at most 8.",
+    'The number of threads that queries on columnar replicas may use together. 0 means half of the cores of the machine or the container, and at most 8.',
   ),
   auto: key(
     z.boolean().default(false),

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { LocalGcHold } from '../backup/index.ts';
-import { type Env, type Logger, MemoryDisk, type Metrics, memoryShares, Opened } from '../base/index.ts';
+import { type Env, type Logger, type MemoryBudget, MemoryDisk, type Metrics, Opened } from '../base/index.ts';
 import {
   type ChangeFeed,
   type ClusterView,
@@ -11,16 +11,18 @@ import {
   type GcOptions,
   type LocalStorage,
   MemoryEngine,
+  measureStoreMemory,
   openLoneStore,
   openStorage,
   refuseForeignDirectory,
   type Store,
+  storeMemoryOptions,
 } from '../tikv-lite/index.ts';
 import { BinlogGcLink, openBinlog, registerBinlogMetrics } from './binlog.ts';
 import { lockDirectory } from './cluster-options.ts';
 import type { Config } from './config.ts';
 import type { RunningRole } from './run-role.ts';
-import { MEGABYTE, scheduleOf, splitLimitsOf } from './schedule-options.ts';
+import { scheduleOf, splitLimitsOf } from './schedule-options.ts';
 import { openSqlFrontEnd } from './sql-front-end.ts';
 import { registerHealthMetric } from './status/health/health-metric.ts';
 import { HeatHistory } from './status/history/heat-history.ts';
@@ -47,8 +49,11 @@ async function openStorageRoles(
   config: Config,
   log: Logger,
   opened: Opened,
-  binlog: BinlogGcLink,
-  garbage: LocalGcHold,
+  {
+    binlog,
+    garbage,
+    memory,
+  }: { readonly binlog: BinlogGcLink; readonly garbage: LocalGcHold; readonly memory: MemoryBudget },
 ): Promise<StorageRoles> {
   const engine = config.server.memory ? new MemoryEngine() : undefined;
   const shortcuts = config.store.shortcuts === 'on';
@@ -69,9 +74,8 @@ async function openStorageRoles(
       holdsUpgrade: config.server['hold-upgrade'],
       schedule: scheduleOf(config),
       splitLimits: splitLimitsOf(config),
-      cacheBytes: engine ? 0 : Math.min(config.store['range-cache-mb'] * MEGABYTE, memoryShares(env.host).cacheBytes),
+      ...storeMemoryOptions(memory),
       shortcuts,
-      blockCacheBytes: config.store['block-cache-mb'] * MEGABYTE,
       regionHeartbeatSeconds: config.store['pd-heartbeat-interval-s'],
       onFlow: heat.record,
       logger: log,
@@ -79,13 +83,15 @@ async function openStorageRoles(
     }),
     (it) => it.close(),
   );
+  measureStoreMemory(memory, node.store);
   const gc: GcOptions = {
     ...GARBAGE_COLLECTION,
     neededAfter: () => garbage.neededAfter(binlog.neededAfter()),
     recordSafePoint: (safePoint) => pd.advanceTxnSafePoint(safePoint),
   };
   const storage = opened.add(await openStorage({ host: node.host, oracle: pd, clock, timers, gc }), (it) => it.close());
-  return { store: node.store, storage, cluster: clusterViewOf(pd), feed, heat, featureVersion };
+  const cluster = clusterViewOf(pd);
+  return { store: node.store, storage, cluster, feed, heat, featureVersion };
 }
 
 /** Replaces the data directory with a temporary one, which holds spill files and is removed at shutdown. */
@@ -99,7 +105,12 @@ function inMemory({ disk, host, random }: Env, config: Config, opened: Opened): 
  * Opens the store, PD, the SQL layer and its listeners. On failure (StoreError, DiskError or a listen error), closes
  * whatever was already opened and rejects.
  */
-export async function openEmbeddedCluster(env: Env, given: Config, log: Logger): Promise<RunningRole> {
+export async function openEmbeddedCluster(
+  env: Env,
+  given: Config,
+  log: Logger,
+  memory: MemoryBudget,
+): Promise<RunningRole> {
   const opened = new Opened();
   try {
     const config = given.server.memory ? inMemory(env, given, opened) : given;
@@ -111,12 +122,12 @@ export async function openEmbeddedCluster(env: Env, given: Config, log: Logger):
       config,
       log,
       opened,
-      binlog,
-      garbage,
+      { binlog, garbage, memory },
     );
     binlog.node = await openBinlog(stored, config, log, opened, { storage, feed, featureVersion });
     return await openSqlFrontEnd(env, config, log, opened, {
       storage,
+      memory,
       isShared: false,
       featureVersion,
       garbage,

@@ -1,46 +1,33 @@
 /**
  * Derives the settings of the helper processes, which run expensive queries and hold columnar replicas, from the
- * configuration.
+ * configuration and the memory budget.
  */
 
-import { totalmem } from 'node:os';
 import { fileURLToPath } from 'node:url';
-import { type Logger, realProcesses } from '../base/index.ts';
+import { type Logger, type MemoryPlan, realProcesses } from '../base/index.ts';
 import type { ColumnarSettings, HelperSettings } from '../sql/index.ts';
 import type { ChangeFeed } from '../tikv-lite/index.ts';
 import type { Config } from './config.ts';
 import { MEGABYTE } from './schedule-options.ts';
 
 const SCRIPT = fileURLToPath(new URL('./helper.js', import.meta.url));
-const MIN_HEAP_MEGABYTES = 256;
-const MAX_HEAP_MEGABYTES = 4096;
-
-/** Returns the available memory: that of the machine, or the container's limit if it is lower. */
-function memoryMegabytes(): number {
-  const constrained = process.constrainedMemory();
-  return Math.min(totalmem(), constrained > 0 ? constrained : Number.POSITIVE_INFINITY) / MEGABYTE;
-}
-
-function heapMegabytes(helper: Config['helper']): number {
-  const share = Math.floor(memoryMegabytes() / 4);
-  return helper['memory-mb'] || Math.min(MAX_HEAP_MEGABYTES, Math.max(MIN_HEAP_MEGABYTES, share));
-}
 
 /** Returns the settings of the process that holds columnar replicas, or undefined if they are disabled. */
 export function columnarSettings(
-  { columnar, helper }: Config,
+  { columnar }: Config,
+  plan: MemoryPlan,
   temporaryDirectory: string,
   log: Logger,
   { feed, copiesDirectory }: { readonly feed?: ChangeFeed | undefined; readonly copiesDirectory?: string | undefined },
 ): ColumnarSettings | undefined {
   if (columnar.mode === 'off' || feed === undefined) return undefined;
-  const copiesMegabytes = columnar['memory-mb'] || Math.floor(memoryMegabytes() / 4);
+  const copiesMegabytes = plan.parts.columnarData;
   const automaticMegabytes = columnar['auto-memory-mb'] || Math.floor(copiesMegabytes / 2);
   return {
     feed,
     processes: realProcesses,
     script: SCRIPT,
-    heapMegabytes: heapMegabytes(helper),
+    heapMegabytes: plan.columnarHeapMb,
     copiesMegabytes,
     threads: columnar.threads,
     automatic: columnar.auto
@@ -63,6 +50,7 @@ export function columnarSettings(
 /** Returns undefined if helper processes are disabled. */
 export function helperSettings(
   { helper }: Config,
+  { helpers }: MemoryPlan,
   temporaryDirectory: string,
   log: Logger,
 ): HelperSettings | undefined {
@@ -70,7 +58,9 @@ export function helperSettings(
   return {
     processes: realProcesses,
     script: SCRIPT,
-    heapMegabytes: heapMegabytes(helper),
+    heapMegabytes: helpers.heapMb,
+    extra: { count: helpers.extraCount, heapMegabytes: helpers.extraHeapMb },
+    takesHeavyQueries: helpers.takesHeavyQueries,
     isForced: helper.mode === 'all',
     temporaryDirectory,
     onDeath: (reason) => log.warn({ reason }, 'a helper process ended unexpectedly'),

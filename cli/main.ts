@@ -6,7 +6,7 @@ import { ConfigError, decodeTextFile, loadConfig, version } from '../base/index.
 import { addBackupCommands } from './backup-commands.ts';
 import { addCertCommands } from './certificates/commands.ts';
 import { type Config, type ConfigurableCommand, configSchema, type ServerCommand } from './config.ts';
-import { flagValues, helpFor, parseCount, parsePort, withConfigFlags } from './config-flags.ts';
+import { flagValues, helpFor, parseCount, parseMegabytes, parsePort, withConfigFlags } from './config-flags.ts';
 import { addCtlCommands } from './ctl/commands.ts';
 import { addMigrateCommand } from './migrate/command.ts';
 import type { PlaygroundFlags } from './playground/playground.ts';
@@ -41,11 +41,17 @@ function configOf(command: ConfigurableCommand, flags: CommonFlags): Config {
   return loadConfig(configSchema, { file, environment: process.env, flags: flagValues(command, flags) });
 }
 
+/** A playground's own flags are not those of a server, apart from these. */
+function playgroundConfig({ config, memoryBudgetMb }: PlaygroundFlags): Config {
+  const flags = { memoryBudgetMb, ...(config !== undefined && { config }) };
+  return configOf('start', flags);
+}
+
 async function run(command: ServerCommand, flags: CommonFlags, load: () => Promise<OpenRole>): Promise<void> {
   await orExplain(async () => {
     const config = configOf(command, flags);
     const endsWithInput = flags.endWithInput === true;
-    await runRole(await load(), config, { json: flags.json === true, endsWithInput });
+    await runRole(command, await load(), config, { json: flags.json === true, endsWithInput });
   });
 }
 
@@ -144,12 +150,17 @@ program
   .option('--tls', 'use mutual TLS between the processes, with certificates in the data directory')
   .option('--data-dir <dir>', 'the parent of all data directories', 'shoal-playground')
   .option('--base-port <port>', 'the MySQL port; the next 99 ports are used too', parsePort, 4000)
+  .option(
+    '--memory-budget-mb <size>',
+    "the memory in MiB for all processes together (default: 80% of the machine's)",
+    parseMegabytes,
+  )
   .option('--config <file>', 'a TOML configuration file for all processes')
   .option('--log-level <level>', helpFor('log.level'))
   .option('--json', 'print one JSON line for each process, then {"ready":true}')
   .action(async (flags: PlaygroundFlags) => {
     const { Playground } = await import('./playground/playground.ts');
-    await orExplain(() => new Playground(flags).run());
+    await orExplain(() => new Playground(flags).run(playgroundConfig(flags)));
   });
 
 addCertCommands(program, orExplain);

@@ -9,11 +9,14 @@ import {
   createLogger,
   type Env,
   type Logger,
+  type MemoryBudget,
+  paceHeap,
   RECOVERED_BUG,
   realEnv,
   reportBugsTo,
 } from '../base/index.ts';
-import type { Config } from './config.ts';
+import type { Config, ServerCommand } from './config.ts';
+import { memorySettings } from './memory-settings.ts';
 import { whenNpmIsGone } from './started-by-npm.ts';
 import type { OpenTracer } from './tracing/open-tracer.ts';
 import { traceSettingsOf } from './tracing/trace-settings.ts';
@@ -48,7 +51,8 @@ export interface RunOptions {
   readonly endsWithInput?: boolean;
 }
 
-export type OpenRole = (env: Env, config: Config, log: Logger) => Promise<RunningRole>;
+/** `config` and `memory` come from `memorySettings`, and `env.host` is the budget's. */
+export type OpenRole = (env: Env, config: Config, log: Logger, memory: MemoryBudget) => Promise<RunningRole>;
 
 function announce({ listeners, greeting }: RunningRole, { json }: RunOptions): void {
   if (!json) {
@@ -120,15 +124,22 @@ async function expulsionOf({ expelled }: RunningRole, log: Logger): Promise<stri
  * Runs a role until it is stopped. If the role cannot start, everything opened so far is closed and the promise
  * rejects.
  */
-export async function runRole(open: OpenRole, config: Config, options: RunOptions): Promise<void> {
-  const log = createLogger({ level: config.log.level });
+export async function runRole(
+  command: ServerCommand,
+  open: OpenRole,
+  given: Config,
+  options: RunOptions,
+): Promise<void> {
+  const log = createLogger({ level: given.log.level });
+  const { config, memory } = memorySettings(command, given, realEnv.host, log);
   reportBugsTo((err) => log.error({ err }, RECOVERED_BUG));
   // Ignore write errors: the reader of standard output may have exited, or its disk may be full.
   process.stdout.on('error', () => undefined);
   const stopped = untilStopped(options.endsWithInput);
   const tracer = await tracerOf(config, log);
-  const env = tracer === undefined ? realEnv : { ...realEnv, tracer };
-  const running = await Promise.race([open(env, config, log), stopped]);
+  const env: Env = { ...realEnv, host: memory.host, tracer };
+  const pacing = paceHeap(env.host, env.timers);
+  const running = await Promise.race([open(env, config, log, memory), stopped]);
   // A signal arrived during startup, for example while waiting for PD. Nothing has been served, so exit immediately.
   if (typeof running === 'string') process.exit(0);
   announce(running, options);
@@ -149,6 +160,7 @@ export async function runRole(open: OpenRole, config: Config, options: RunOption
         });
   await settled;
   await running.close();
+  pacing.close();
   late?.cancel();
   await tracer?.close().catch((error: unknown) => log.warn({ err: error }, 'failed to flush trace spans'));
   last?.cancel();

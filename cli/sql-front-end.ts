@@ -11,6 +11,7 @@ import {
   type Env,
   keyOf,
   type Logger,
+  type MemoryBudget,
   Metrics,
   memoryShares,
   type Opened,
@@ -52,7 +53,7 @@ import { secureFolder } from './secure-folder.ts';
 import { gatewayTopics } from './status/gateway-topics.ts';
 import { MetricHistory } from './status/history/metric-history.ts';
 import { exportMetric } from './status/metric-definitions.ts';
-import { registerCertificates, registerDisk } from './status/process-metrics.ts';
+import { registerCertificates, registerDisk, registerMemory } from './status/process-metrics.ts';
 import { startStatusServer } from './status/status-server.ts';
 import { certificateIn, passwordKeyIn } from './tls-files.ts';
 
@@ -65,6 +66,7 @@ export type ColumnarNodesLink = NonNullable<SqlOptions['columnarNodes']>;
 
 export interface SqlFrontEndOptions extends Pick<SqlOptions, 'featureVersion' | 'binlogVersions'> {
   readonly storage: Storage;
+  readonly memory: MemoryBudget;
   /** Whether other gateways use the same storage. */
   readonly isShared: boolean;
   /** Access to the regions and stores of the cluster. */
@@ -105,8 +107,18 @@ const MAX_ALLOWED_PACKET = 64 * MEGABYTE;
 const RESERVED_DISK_BYTES = 128 * MEGABYTE;
 
 /** The configuration sections that a gateway and a single-process server use. */
-const GATEWAY_TABLES = ['server', 'proxy-protocol', 'limits', 'helper', 'security', 'log'] as const;
-const SERVER_TABLES = ['server', 'proxy-protocol', 'limits', 'helper', 'pd', 'store', 'binlog', 'log'] as const;
+const GATEWAY_TABLES = ['server', 'proxy-protocol', 'limits', 'helper', 'columnar', 'security', 'log'] as const;
+const SERVER_TABLES = [
+  'server',
+  'proxy-protocol',
+  'limits',
+  'helper',
+  'columnar',
+  'pd',
+  'store',
+  'binlog',
+  'log',
+] as const;
 
 function socketPathOf({ server }: Config): string | undefined {
   return server.socket === '' ? undefined : resolve(server.socket);
@@ -131,7 +143,7 @@ async function openLayer(
   history: MetricHistory,
 ): Promise<SqlLayer> {
   const { storage, isShared, cluster, binlog, feed, garbage, copiesDirectory, members = alone } = options;
-  const { columnarNodes } = options;
+  const { columnarNodes, memory: memoryBudget } = options;
   const { host, 'sql-port': port, 'status-port': statusPort } = config.server;
   // Other gateways can ask for a report while the layer is still opening.
   let sqlTopics: Topics = {};
@@ -140,6 +152,7 @@ async function openLayer(
     instance: `${host}:${port}`,
     statusAddress: `${host}:${statusPort}`,
     config,
+    memory: memoryBudget,
     tables: isShared ? GATEWAY_TABLES : SERVER_TABLES,
     topics: { metrics: (sinceMs) => history.report(sinceMs), ...sqlTopics, ...options.topics },
   });
@@ -152,8 +165,8 @@ async function openLayer(
   });
   const owner = isShared ? Buffer.from(env.random.bytes(8)).toString('hex') : 'server';
   const memory = {
-    statementBytes: Math.min(config.limits['statement-memory-mb'] * MEGABYTE, shares.statementBytes),
-    serverBytes: Math.min(config.limits['server-memory-mb'] * MEGABYTE, shares.statementsBytes),
+    statementBytes: config.limits['statement-memory-mb'] * MEGABYTE,
+    serverBytes: config.limits['server-memory-mb'] * MEGABYTE,
     transactionBytes: Math.floor(env.host.heapLimitBytes / HEAP_PER_WRITTEN_BYTE),
   };
   const systemTimeZone = Intl.DateTimeFormat().resolvedOptions().timeZone;
@@ -180,8 +193,8 @@ async function openLayer(
       const cause = error instanceof SqlError ? { errno: error.errno } : { err: error };
       log.warn({ event, ...cause }, 'a scheduled event failed; it runs again when it is next due');
     },
-    helpers: helperSettings(config, directory, log),
-    columnar: columnarSettings(config, directory, log, { feed, copiesDirectory }),
+    helpers: helperSettings(config, memoryBudget.plan, directory, log),
+    columnar: columnarSettings(config, memoryBudget.plan, directory, log, { feed, copiesDirectory }),
     columnarNodes,
     version,
     mysqlVersion: config.server['mysql-version'] === 'stored' ? undefined : config.server['mysql-version'],
@@ -200,7 +213,10 @@ async function openLayer(
     temporaryFiles,
     outsideFiles: realOutsideFiles,
     memory,
+    memoryBudget,
   });
+  const { offload } = layer;
+  if (offload !== undefined) memoryBudget.measureProcesses('helpers', () => offload.helpers.processIds);
   backups.attach(layer);
   sqlTopics = gatewayTopics(layer);
   const close = async (): Promise<void> => {
@@ -368,6 +384,7 @@ export async function openSqlFrontEnd(
   registerBackupMetrics(metrics, sql);
   if (sql.channels !== undefined) registerChannelMetrics(metrics, sql.channels);
   exportMetric(metrics, 'shoal_ttl_rows', () => new Map(Object.entries(sql.expiry.rows)));
+  registerMemory(metrics, options.memory);
   registerDisk(metrics, env.disk, settings['data-dir']);
   registerCertificates(metrics, {
     clients: async () => (await certificate()).certificate,

@@ -25,6 +25,11 @@ export interface ShoalOptions {
   readonly seed?: number;
   /** False turns off the caches and shortcuts of the storage layer, as `shoal start --shortcuts off` does. The default is true. */
   readonly shortcuts?: boolean;
+  /**
+   * The memory in MiB for caches, write buffers, statements and columnar replicas, at least 512. The default is half of
+   * the machine's or the container's memory.
+   */
+  readonly memoryBudgetMb?: number;
 }
 
 /** Describes a column of a result. */

@@ -6,6 +6,7 @@
 import { fileURLToPath } from 'node:url';
 import { isWithinEdits, runtime, unavailableInBrowser } from '../base/index.ts';
 import type { ShoalOptions } from './api.ts';
+import { checkMemoryBudget } from './memory.ts';
 import { Snapshot } from './snapshot.ts';
 
 export interface CreateOptions extends ShoalOptions {
@@ -13,7 +14,18 @@ export interface CreateOptions extends ShoalOptions {
   readonly from?: Snapshot;
 }
 
-const KNOWN = ['dataDir', 'database', 'timeZone', 'mysqlVersion', 'now', 'seed', 'shortcuts', 'from', 'holdUpgrade'];
+const KNOWN = [
+  'dataDir',
+  'database',
+  'timeZone',
+  'mysqlVersion',
+  'now',
+  'seed',
+  'shortcuts',
+  'from',
+  'holdUpgrade',
+  'memoryBudgetMb',
+];
 /** Matches the names that other libraries use for the data directory, in lower case and without separators. */
 const DIRECTORY_NAME = /^(data|db|database|storage)?(dir|directory|path|folder|file|filename|location)$/;
 const MAX_TYPOS = 2;
@@ -30,6 +42,7 @@ export function createOptionsOf(first: unknown, second: unknown): CreateOptions 
   if (![undefined, true, false].includes(options.holdUpgrade)) throw new TypeError('holdUpgrade must be a boolean');
   if (![undefined, '8.0', '8.4'].includes(options.mysqlVersion))
     throw new RangeError("mysqlVersion must be the string '8.0' or '8.4'");
+  checkMemoryBudget(options.memoryBudgetMb);
   const directory = directoryOf(hasPath ? first : dataDir);
   return directory === undefined ? options : { ...options, dataDir: directory };
 }

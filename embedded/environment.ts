@@ -12,6 +12,7 @@ import {
   type Clock,
   type Disk,
   type Env,
+  type Host,
   type Random,
   realEnv,
   Task,
@@ -63,12 +64,18 @@ export interface EmbeddedEnv {
 
 export interface EmbeddedEnvOptions {
   readonly disk: Disk;
+  readonly host?: Host;
   readonly now: (() => number) | undefined;
   readonly random: Random | undefined;
 }
 
-export function embeddedEnv({ disk, now, random = realEnv.random }: EmbeddedEnvOptions): EmbeddedEnv {
-  const storage: Env = { ...realEnv, disk, timers: unfakedTimers, clock: storageClock };
+export function embeddedEnv({
+  disk,
+  host = realEnv.host,
+  now,
+  random = realEnv.random,
+}: EmbeddedEnvOptions): EmbeddedEnv {
+  const storage: Env = { ...realEnv, disk, host, timers: unfakedTimers, clock: storageClock };
   return { storage, sql: { ...storage, random, clock: { ...storageClock, nowMicros: microsOf(now) } } };
 }
 

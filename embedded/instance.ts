@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import {
   createLogger,
   type Env,
-  memoryShares,
+  type MemoryBudget,
   NO_TS,
   Opened,
   pause,
@@ -32,12 +32,15 @@ import {
   type LocalStorage,
   type MemoryEngine,
   MemoryStore,
+  measureStoreMemory,
   openLoneStore,
   openStorage,
   type RegionHost,
+  storeMemoryOptions,
 } from '../tikv-lite/index.ts';
 import { embeddedEnv, unfakedTimers } from './environment.ts';
 import type { Faults } from './faults.ts';
+import { embeddedBudget } from './memory.ts';
 import { wrapSessions } from './session-wrapper.ts';
 import { slowed } from './slow-disk.ts';
 import { packageThreads } from './worker-threads.ts';
@@ -52,6 +55,7 @@ export interface InstanceOptions {
   readonly shortcuts?: boolean | undefined;
   readonly mysqlVersion?: MysqlVersion | undefined;
   readonly holdUpgrade?: boolean | undefined;
+  readonly memoryBudgetMb?: number | undefined;
 }
 
 export interface Instance {
@@ -96,7 +100,6 @@ export async function openInstance(options: InstanceOptions): Promise<Instance> 
 
 /** The script of the worker thread for columnar replicas. */
 const COPIES_SCRIPT = 'helper.js';
-const COPIES_HEAP_MEGABYTES = 2048;
 
 /** A browser's spill files are in memory, outside the JavaScript heap. */
 const SPILL_QUOTA_BYTES = runtime === 'browser' ? 1 << 30 : Number.MAX_SAFE_INTEGER;
@@ -123,6 +126,7 @@ async function storeInDirectory(
   env: Env,
   directory: string,
   { shortcuts, holdUpgrade }: InstanceOptions,
+  memory: MemoryBudget,
   opened: Opened,
 ): Promise<Stored> {
   const lone = opened.add(
@@ -132,11 +136,12 @@ async function storeInDirectory(
       address: ADDRESS,
       holdsUpgrade: holdUpgrade,
       shortcuts,
-      cacheBytes: memoryShares(realEnv.host).cacheBytes,
+      ...storeMemoryOptions(memory),
     }),
     (it) => it.close(),
   );
   const { node, pd, feed, featureVersion } = lone;
+  measureStoreMemory(memory, node.store);
   const recordSafePoint = (safePoint: Ts): Promise<Ts> => pd.advanceTxnSafePoint(safePoint);
   return {
     host: node.host,
@@ -166,11 +171,12 @@ async function withoutLog({ clock, timers }: Env, engine: MemoryEngine): Promise
 
 async function open(options: InstanceOptions, opened: Opened): Promise<Instance> {
   const { place, timeZone, now, random, faults } = options;
-  const env = embeddedEnv({ disk: slowed(realEnv.disk, faults), now, random });
+  const memory = embeddedBudget(options.memoryBudgetMb, typeof place === 'string' ? 'disk' : 'memory');
+  const env = embeddedEnv({ disk: slowed(realEnv.disk, faults), host: memory.host, now, random });
   // The first condition lets the browser build leave out Raft, LevelDB and the binlog.
   const isStored = runtime !== 'browser' && typeof place === 'string';
   const { host, oracle, recordSafePoint, cluster, feed, featureVersion, copy } = isStored
-    ? await storeInDirectory(env.storage, place, options, opened)
+    ? await storeInDirectory(env.storage, place, options, memory, opened)
     : storeInMemory(env.storage, place as MemoryEngine, options, opened);
   const { clock, timers } = env.storage;
   let binlog: BinlogNode | undefined;
@@ -207,6 +213,7 @@ async function open(options: InstanceOptions, opened: Opened): Promise<Instance>
       systemTimeZone: timeZone,
       variables: { port: 0, datadir: `${isStored ? place : NO_DIRECTORY}/`, max_connections: MAX_CONNECTIONS },
       temporaryFiles: temporaryFiles(aside),
+      memoryBudget: memory,
       columnar:
         runtime === 'browser'
           ? undefined
@@ -214,8 +221,8 @@ async function open(options: InstanceOptions, opened: Opened): Promise<Instance>
               feed,
               processes: packageThreads,
               script: COPIES_SCRIPT,
-              heapMegabytes: COPIES_HEAP_MEGABYTES,
-              copiesMegabytes: COPIES_HEAP_MEGABYTES,
+              heapMegabytes: memory.plan.columnarHeapMb,
+              copiesMegabytes: memory.plan.parts.columnarData,
               temporaryDirectory: aside,
               directory: isStored ? join(place, 'columnar') : undefined,
               isInMemory: !isStored,

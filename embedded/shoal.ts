@@ -292,9 +292,9 @@ export class Shoal extends Statements implements AsyncDisposable {
 }
 
 function instanceOptions(settings: Settings, place: InstanceOptions['place']): InstanceOptions {
-  const { timeZone, now, seed, faults, shortcuts, mysqlVersion, holdUpgrade } = settings;
+  const { timeZone, now, seed, faults, shortcuts, mysqlVersion, holdUpgrade, memoryBudgetMb } = settings;
   const random = seed === undefined ? undefined : new SeededRandom(seed);
-  return { place, timeZone, now, random, faults, shortcuts, mysqlVersion, holdUpgrade };
+  return { place, timeZone, now, random, faults, shortcuts, mysqlVersion, holdUpgrade, memoryBudgetMb };
 }
 
 /** Opens the connection of `query` and `run`, after creating the default database if necessary. */

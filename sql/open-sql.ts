@@ -81,7 +81,14 @@ function openColumnarNodes(
   { temporaryDirectory, ...program }: ColumnarSettings,
   links: NonNullable<SqlOptions['columnarNodes']>,
 ): ColumnarNodes {
-  const helpers = { ...program, isForced: false, temporaryDirectory: `${temporaryDirectory}/nodes` };
+  const helpers = {
+    ...program,
+    // One process has the memory that local replicas would have. A second one only retries queries after its death.
+    extra: { count: 1, heapMegabytes: program.heapMegabytes },
+    takesHeavyQueries: true,
+    isForced: false,
+    temporaryDirectory: `${temporaryDirectory}/nodes`,
+  };
   return new ColumnarNodes({ env, catalog, ...links, helpers });
 }
 
@@ -133,6 +140,8 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
     options.columnar &&
     options.columnarNodes &&
     openColumnarNodes(env, catalog, options.columnar, options.columnarNodes);
+  if (replicas !== undefined)
+    options.memoryBudget?.measureProcesses('columnar', () => [replicas.processId, ...(nodes?.processIds ?? [])]);
   const columns = replicas && new ColumnarRouter(replicas, nodes, tableRows);
   const queries = columns && new ColumnarQueries(columns, offload, tableRows);
   const context = await openServerContext(

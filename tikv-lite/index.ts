@@ -173,6 +173,7 @@ export { copyInMemory, copyToDirectory } from './server/memory-copies.ts';
 export { MemoryStore, type MemoryStoreOptions } from './server/memory-store.ts';
 export { PdWorker, type PdWorkerOptions, type ReportedStore, type StoreUsage } from './server/pd-worker.ts';
 export type { FlowListener } from './server/store-flow.ts';
+export { measureStoreMemory, storeMemoryOptions } from './server/store-memory.ts';
 export { openStoreNode, type StoreNode, type StoreNodeOptions } from './server/store-node.ts';
 export type { DeadlockClient, DeadlockRequest, WaitForEdge } from './txn/deadlock-service.ts';
 export {

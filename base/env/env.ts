@@ -20,17 +20,28 @@ export interface Env {
 
 /** The machine resources that are available to the process. */
 export interface Host {
-  /** The maximum size of the JavaScript heap. The process dies if it is exceeded. */
+  /** The maximum size of the JavaScript heap. The process may die if it is exceeded. */
   readonly heapLimitBytes: number;
   /** Returns the current size of the heap, including garbage. */
   heapUsedBytes(): number;
+  /** Returns the resident size of the heap, including its free space. */
+  heapResidentBytes?(): number;
   /** Runs a full garbage collection synchronously. */
   collectGarbage?(): void;
+  /** Sets the factor by which the heap grows between two full collections. Undefined leaves it to the runtime. */
+  setHeapGrowth?(factor: number | undefined): void;
   /** The memory of the machine, or the container's limit if that is lower. */
   readonly memoryBytes: number;
+  /** The memory budget of the server, and the heap's share of it. Without one, the server may fill its heap. */
+  readonly budget?: { readonly totalBytes: number; readonly heapBytes: number };
+  /** Returns the resident memory of this process or of a child, without mapped files, if the system reports it. */
+  privateBytes?(processId?: number): number | undefined;
   /** A directory for files that need not survive a restart. */
   readonly temporaryDirectory: string;
+  /** The number of cores that the process can keep busy, given its CPU affinity and its container's quota. */
   readonly processors: number;
+  /** The number of cores of the machine. The default is `processors`. */
+  readonly machineProcessors?: number;
   /** The environment variables of the process. */
   readonly variables: Readonly<Record<string, string | undefined>>;
   /** Returns a hexadecimal id that is equal for processes that can see each other's process ids. */

@@ -26,6 +26,8 @@ interface Margin {
  */
 const SHORT: Margin = { share: 0.2, mostBytes: 256 * MEGABYTE };
 const FULL: Margin = { share: 0.3, mostBytes: 384 * MEGABYTE };
+/** Operators spill at this margin, which leaves them room to finish before the FULL one is reached. */
+const TIGHT: Margin = { share: 0.45, mostBytes: 768 * MEGABYTE };
 
 function touches({ share, mostBytes }: Margin, host: Host, moreBytes: number): boolean {
   const oldBytes = Math.max(host.heapLimitBytes - YOUNG_BYTES, host.heapLimitBytes / 2);
@@ -61,6 +63,11 @@ export function hasHeapHeadroom(host: Host, bytes: number): boolean {
   for (const keeper of keepers) if (keeper.deref()?.giveUp() === true) wasAnyKept = true;
   if (wasAnyKept) host.collectGarbage?.();
   return !touches(FULL, host, bytes);
+}
+
+/** Returns whether operators should spill to disk, whatever the memory trackers say. */
+export function isHeapTight(host: Host): boolean {
+  return touches(TIGHT, host, 0);
 }
 
 /** Clears the soft maps if the heap is nearly full. For callers that allocate little and continue in any case. */

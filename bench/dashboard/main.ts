@@ -13,6 +13,7 @@ import { type Connection, createConnection } from 'mysql2/promise';
 import { createLogger, defined, loadConfig, realEnv } from '../../base/index.ts';
 import { configSchema } from '../../cli/config.ts';
 import { openEmbeddedCluster } from '../../cli/embedded.ts';
+import { memorySettings } from '../../cli/memory-settings.ts';
 
 const ROWS = 1000;
 const SAMPLING_MICROS = 250;
@@ -77,7 +78,9 @@ export async function runDashboard(argv: readonly string[]): Promise<number> {
     environment: {},
     flags: { server: { memory: true, 'sql-port': 0, 'status-port': 0 } },
   });
-  const server = await openEmbeddedCluster(realEnv, config, createLogger({ level: 'warn' }));
+  const log = createLogger({ level: 'warn' });
+  const { config: sized, memory } = memorySettings('start', config, realEnv.host, log);
+  const server = await openEmbeddedCluster({ ...realEnv, host: memory.host }, sized, log, memory);
   const { address } = defined(server.listeners[0], 'the server listens');
   const connect = (): Promise<Connection> => createConnection({ ...address, user: 'root' });
   const clients = await Promise.all(Array.from({ length: Number(values.clients) }, connect));

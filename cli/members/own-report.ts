@@ -4,12 +4,13 @@
  */
 
 import { cpus, freemem, loadavg, totalmem } from 'node:os';
-import { version } from '../../base/index.ts';
+import { type MemoryBudget, version } from '../../base/index.ts';
 import type { DetailRequest, LoadMetric, MemberReport } from '../../sql/index.ts';
 import type { Config } from '../config.ts';
 
 export interface OwnMember extends Pick<MemberReport, 'type' | 'instance' | 'statusAddress'> {
   readonly config: Config;
+  readonly memory: MemoryBudget;
   /** The sections of the configuration that the process uses. */
   readonly tables: readonly (keyof Config)[];
   /** The details that the process can add to its report, by topic. */
@@ -21,12 +22,12 @@ export type Topics = Readonly<Record<string, (sinceMs: number) => unknown>>;
 const startedAtMs = Date.now() - Math.round(process.uptime() * 1000);
 
 export async function ownReport(
-  { config, tables, topics, ...place }: OwnMember,
+  { config, memory, tables, topics, ...place }: OwnMember,
   request: DetailRequest | undefined,
 ): Promise<MemberReport> {
   const isKnown = request !== undefined && Object.hasOwn(topics, request.topic);
   const details = isKnown ? await topics[request.topic]?.(request.sinceMs) : undefined;
-  return { ...place, version, startedAtMs, config: flat(config, tables), load: load(), details };
+  return { ...place, version, startedAtMs, config: flat(config, tables), load: load(memory), details };
 }
 
 /**
@@ -43,7 +44,7 @@ function flat(config: Config, tables: readonly (keyof Config)[]): Readonly<Recor
   return Object.fromEntries(entries);
 }
 
-function load(): readonly LoadMetric[] {
+function load(memory: MemoryBudget): readonly LoadMetric[] {
   const figures = (device: string, deviceName: string, values: Readonly<Record<string, number>>): LoadMetric[] =>
     Object.entries(values).map(([name, value]) => ({ device, deviceName, name, value: String(value) }));
   const [load1 = 0, load5 = 0, load15 = 0] = loadavg();
@@ -53,6 +54,12 @@ function load(): readonly LoadMetric[] {
   return [
     ...figures('cpu', 'cpu', { 'logical-cores': cpus().length, load1, load5, load15 }),
     ...figures('memory', 'virtual', { total, used: total - free, free, 'used-percent': 1 - free / total }),
+    ...figures('memory', 'budget', { 'limit-bytes': memory.totalBytes }),
+    ...memory
+      .usage()
+      .flatMap(({ part, usedBytes, limitBytes }) =>
+        figures('memory', part, { 'used-bytes': usedBytes, 'limit-bytes': limitBytes }),
+      ),
     ...figures('process', String(process.pid), {
       'cpu-seconds': (user + system) / 1e6,
       'resident-bytes': rss,

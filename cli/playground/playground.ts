@@ -5,7 +5,9 @@
 
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { ConfigError } from '../../base/index.ts';
+import { ConfigError, realEnv } from '../../base/index.ts';
+import type { Config } from '../config.ts';
+import { withSharedBudget } from '../memory-settings.ts';
 import { untilStopped } from '../run-role.ts';
 import { certificatesIn, flagsFor, prepareCertificates } from './certificates.ts';
 import {
@@ -37,6 +39,7 @@ export interface PlaygroundFlags {
   readonly tikv?: string | true;
   readonly dataDir: string;
   readonly basePort: number;
+  readonly memoryBudgetMb?: number;
   readonly config?: string;
   readonly logLevel?: string;
   readonly json?: boolean;
@@ -193,9 +196,10 @@ export class Playground {
   }
 
   /** Runs until it is stopped or every process has exited. Rejects with ConfigError if the flags are invalid. */
-  async run(): Promise<void> {
+  async run(config: Config): Promise<void> {
     checkStorage(this.#flags);
-    const planned = this.#flags.tikv === undefined ? plan(this.#flags) : onTikv(plan(this.#flags), this.#flags);
+    const own = withSharedBudget(plan(this.#flags), config, realEnv.host, say);
+    const planned = this.#flags.tikv === undefined ? own : onTikv(own, this.#flags);
     await checkTikvNodes(planned.flatMap(({ tikv }) => tikv ?? []));
     mkdirSync(this.#flags.dataDir, { recursive: true });
     if (this.#flags.tls === true) await prepareCertificates(this.#flags.dataDir);

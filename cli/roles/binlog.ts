@@ -3,7 +3,15 @@
  * replicas and CDC tools. If there are several nodes, they write identical files.
  */
 
-import { ConfigError, type Env, hasFeature, type Logger, Metrics, Opened } from '../../base/index.ts';
+import {
+  ConfigError,
+  type Env,
+  hasFeature,
+  type Logger,
+  type MemoryBudget,
+  Metrics,
+  Opened,
+} from '../../base/index.ts';
 import { GrpcServer, IdentityGuard } from '../../base/rpc/index.ts';
 import { type OtherWriters, openBinlogNode } from '../../binlog/index.ts';
 import { addBinlogService, announceNode, RemoteLog, startStatusNotices } from '../../binlog/remote/index.ts';
@@ -35,7 +43,12 @@ import { openRoleStatus } from './role-status.ts';
 const CLOSE_MS = 10_000;
 
 /** Starts the node, waiting for as long as the cluster is unreachable. Rejects if a step fails. */
-export async function openBinlogRole(env: Env, config: Config, log: Logger): Promise<RunningRole> {
+export async function openBinlogRole(
+  env: Env,
+  config: Config,
+  log: Logger,
+  memory: MemoryBudget,
+): Promise<RunningRole> {
   const { binlog: settings } = config;
   const wanted = parseAddress(settings.addr);
   const opened = new Opened();
@@ -80,7 +93,8 @@ export async function openBinlogRole(env: Env, config: Config, log: Logger): Pro
       instance: advertised(settings['advertise-addr'], wanted),
       statusAddress: statusAddressOf(wanted, settings['status-port']),
       config,
-      tables: ['binlog', 'security', 'log'],
+      memory,
+      tables: ['binlog', 'limits', 'security', 'log'],
       topics: { metrics: (sinceMs) => history.report(sinceMs) },
     }));
     const address = await server.listen(wanted);
@@ -96,7 +110,7 @@ export async function openBinlogRole(env: Env, config: Config, log: Logger): Pro
     opened.add(watchClock({ timers, logger: log, metrics, skew, sample: () => skew.sample() }), (it) => it.close());
     registerBinlogMetrics(metrics, skew, node);
     const status = await openRoleStatus(
-      { opened, history, disk: env.disk, host: wanted.host, settings, security, guard, tlsStatus },
+      { opened, history, memory, disk: env.disk, host: wanted.host, settings, security, guard, tlsStatus },
       {
         role: 'Binlog node',
         metrics,

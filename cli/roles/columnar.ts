@@ -4,7 +4,15 @@
  */
 
 import { join } from 'node:path';
-import { ConfigError, type Env, type Logger, Metrics, Opened, TemporaryFiles } from '../../base/index.ts';
+import {
+  ConfigError,
+  type Env,
+  type Logger,
+  type MemoryBudget,
+  Metrics,
+  Opened,
+  TemporaryFiles,
+} from '../../base/index.ts';
 import { GrpcServer, IdentityGuard } from '../../base/rpc/index.ts';
 import { PdError } from '../../pd/index.ts';
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
@@ -32,7 +40,12 @@ import { detectTikv } from './detect-tikv.ts';
 import { openRoleStatus } from './role-status.ts';
 
 /** Starts the node, waiting for as long as the cluster is unreachable. Rejects if a step fails. */
-export async function openColumnarRole(env: Env, config: Config, log: Logger): Promise<RunningRole> {
+export async function openColumnarRole(
+  env: Env,
+  config: Config,
+  log: Logger,
+  memory: MemoryBudget,
+): Promise<RunningRole> {
   const { columnar: settings } = config;
   const wanted = parseAddress(settings.addr);
   if (wanted.port === 0)
@@ -62,7 +75,7 @@ export async function openColumnarRole(env: Env, config: Config, log: Logger): P
       directory: temporary,
       quotaBytes: Number.MAX_SAFE_INTEGER,
     });
-    const columnar = columnarSettings(config, temporary, log, { feed });
+    const columnar = columnarSettings(config, memory.plan, temporary, log, { feed });
     if (columnar === undefined) throw new ConfigError('a columnar node cannot run with columnar.mode = off');
     const links = opened.add(new GrpcNodeLinks({ clusterId: pd.clusterId, clock, security }), (it) => it.close());
     let node: ColumnarNode | undefined;
@@ -75,7 +88,8 @@ export async function openColumnarRole(env: Env, config: Config, log: Logger): P
       instance: address,
       statusAddress: statusAddressOf(wanted, settings['status-port']),
       config,
-      tables: ['columnar', 'helper', 'security', 'log'],
+      memory,
+      tables: ['columnar', 'helper', 'limits', 'security', 'log'],
       topics: { metrics: (sinceMs) => history.report(sinceMs) },
     }));
     await server.listen(wanted);
@@ -99,11 +113,12 @@ export async function openColumnarRole(env: Env, config: Config, log: Logger): P
       (it) => it.close(),
     );
     const running = node;
+    memory.measureProcesses('columnar', () => [running.replicas?.processId]);
     const metrics = new Metrics();
     metrics.collectProcessMetrics();
     exportMetric(metrics, 'shoal_columnar_copies', () => running.replicas?.readyCount ?? 0);
     const status = await openRoleStatus(
-      { opened, history, disk, host: wanted.host, settings, security, guard, tlsStatus },
+      { opened, history, memory, disk, host: wanted.host, settings, security, guard, tlsStatus },
       {
         role: 'Columnar node',
         metrics,

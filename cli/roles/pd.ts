@@ -1,6 +1,15 @@
 /** `shoal pd`: runs one member of the placement driver (PD) as a separate process. */
 
-import { ConfigError, type Env, type Logger, Metrics, MIN_KEY, Opened, pause } from '../../base/index.ts';
+import {
+  ConfigError,
+  type Env,
+  type Logger,
+  type MemoryBudget,
+  Metrics,
+  MIN_KEY,
+  Opened,
+  pause,
+} from '../../base/index.ts';
 import { GrpcServer, IdentityGuard, type RpcSecurity } from '../../base/rpc/index.ts';
 import { type ClusterHealth, type PlacementDriver, REGION_FAULTS, STORE_CONDITIONS } from '../../pd/index.ts';
 import {
@@ -172,7 +181,7 @@ function beginningOf(
 }
 
 /** Starts the member. On failure (DiskError, ConfigError or a listen error), closes everything and rejects. */
-export async function openPdRole(env: Env, config: Config, log: Logger): Promise<RunningRole> {
+export async function openPdRole(env: Env, config: Config, log: Logger, memory: MemoryBudget): Promise<RunningRole> {
   const { pd: settings } = config;
   const { clock, timers } = env;
   const opened = new Opened();
@@ -223,14 +232,15 @@ export async function openPdRole(env: Env, config: Config, log: Logger): Promise
       instance: reachedAt,
       statusAddress: statusAddressOf(wanted, settings['status-port']),
       config,
-      tables: ['pd', 'security', 'log'],
+      memory,
+      tables: ['pd', 'limits', 'security', 'log'],
       topics: { metrics: (sinceMs) => history.report(sinceMs) },
     }));
     const address = await server.listen(wanted);
     member.reachableAt(advertised(settings['advertise-addr'], address));
     const metrics = metricsOf(member);
     const status = await openRoleStatus(
-      { opened, history, disk: env.disk, host: wanted.host, settings, security, guard, tlsStatus },
+      { opened, history, memory, disk: env.disk, host: wanted.host, settings, security, guard, tlsStatus },
       {
         role: 'Placement driver',
         metrics,

@@ -2,7 +2,15 @@
 
 import type { GcHold } from '../../backup/index.ts';
 import { barrierHold } from '../../backup/index.ts';
-import { type Env, type Logger, type Metrics, Opened, type ProcessVersion, type StoreId } from '../../base/index.ts';
+import {
+  type Env,
+  type Logger,
+  type MemoryBudget,
+  type Metrics,
+  Opened,
+  type ProcessVersion,
+  type StoreId,
+} from '../../base/index.ts';
 import { RemoteLog } from '../../binlog/remote/index.ts';
 import { GrpcPdClient, TikvPdApi } from '../../pd/rpc/index.ts';
 import { type ClusterMembers, serverUuid, withColumnarNodeList } from '../../sql/index.ts';
@@ -143,13 +151,14 @@ function registerStoreMetrics(metrics: Metrics, stores: GrpcStoreClient, storage
 }
 
 /** Starts the gateway, waiting for as long as the cluster is unreachable. Rejects if a step fails. */
-export async function openSqlRole(env: Env, config: Config, log: Logger): Promise<RunningRole> {
+export async function openSqlRole(env: Env, config: Config, log: Logger, memory: MemoryBudget): Promise<RunningRole> {
   const opened = new Opened();
   try {
     await env.disk.makeDirectory(config.server['data-dir']);
     const { stores, tlsStatus, ...below } = await openStorage(env, config, log, opened);
     const frontEnd = await openSqlFrontEnd(env, config, log, opened, {
       ...below,
+      memory,
       isShared: true,
       registerMetrics: (metrics) => registerStoreMetrics(metrics, stores, below.storage),
       checkHealth: () => undefined,

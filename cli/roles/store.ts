@@ -1,9 +1,15 @@
 /** `shoal store`: runs one storage node of a cluster as a separate process. */
 
-import { ConfigError, type Env, type Logger, Metrics, memoryShares, Opened } from '../../base/index.ts';
+import { ConfigError, type Env, type Logger, type MemoryBudget, Metrics, Opened } from '../../base/index.ts';
 import { GrpcServer, IdentityGuard } from '../../base/rpc/index.ts';
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
-import { openStoreNode, readStoreIdentity, type StoreNode } from '../../tikv-lite/index.ts';
+import {
+  measureStoreMemory,
+  openStoreNode,
+  readStoreIdentity,
+  type StoreNode,
+  storeMemoryOptions,
+} from '../../tikv-lite/index.ts';
 import {
   addChangeDataService,
   addDebugService,
@@ -19,7 +25,7 @@ import { addressText, advertised, parseAddress, pdEndpoints, statusAddressOf } f
 import type { Config } from '../config.ts';
 import { addMemberService } from '../members/member-service.ts';
 import type { RunningRole } from '../run-role.ts';
-import { MEGABYTE, splitLimitsOf } from '../schedule-options.ts';
+import { splitLimitsOf } from '../schedule-options.ts';
 import { HeatHistory } from '../status/history/heat-history.ts';
 import { MetricHistory } from '../status/history/metric-history.ts';
 import { LeaderChanges } from '../status/leader-changes.ts';
@@ -47,7 +53,7 @@ function statusOf({ store, storeId }: StoreNode): Readonly<Record<string, unknow
  * Starts the store and resolves once it is registered with PD. A new store cannot open at all until PD is reachable.
  * Rejects if a step fails.
  */
-export async function openStoreRole(env: Env, config: Config, log: Logger): Promise<RunningRole> {
+export async function openStoreRole(env: Env, config: Config, log: Logger, memory: MemoryBudget): Promise<RunningRole> {
   const { store: settings } = config;
   const wanted = parseAddress(settings.addr);
   if (wanted.port === 0)
@@ -94,10 +100,9 @@ export async function openStoreRole(env: Env, config: Config, log: Logger): Prom
         address: advertised(settings['advertise-addr'], wanted),
         statusAddress,
         labels: Object.entries(settings.labels).map(([key, value]) => ({ key, value })),
-        cacheBytes: Math.min(settings['range-cache-mb'] * MEGABYTE, memoryShares(env.host).cacheBytes),
+        ...storeMemoryOptions(memory),
         shortcuts: settings.shortcuts === 'on',
         isTikvOnly,
-        blockCacheBytes: settings['block-cache-mb'] * MEGABYTE,
         splitLimits: splitLimitsOf(config),
         regionHeartbeatSeconds: settings['pd-heartbeat-interval-s'],
         consistencyCheckSeconds: settings['consistency-check-interval-s'],
@@ -107,6 +112,7 @@ export async function openStoreRole(env: Env, config: Config, log: Logger): Prom
       }),
       (it) => it.close(),
     );
+    measureStoreMemory(memory, node.store);
     const guard = new IdentityGuard({
       own: () => ({ clusterId: pd.clusterId, storeId: node.storeId }),
       isRequired: (path) => INTERNAL_METHODS.has(path) && node.store.features.has('cluster-id-headers'),
@@ -138,7 +144,8 @@ export async function openStoreRole(env: Env, config: Config, log: Logger): Prom
       instance: advertised(settings['advertise-addr'], wanted),
       statusAddress,
       config,
-      tables: ['store', 'security', 'log'],
+      memory,
+      tables: ['store', 'limits', 'security', 'log'],
       topics: { metrics: (sinceMs) => history.report(sinceMs), heat: (sinceMs) => heat.since(sinceMs) },
     }));
     addDebugService(server, { node, pd, timers, address: advertised(settings['advertise-addr'], wanted) });
@@ -146,7 +153,7 @@ export async function openStoreRole(env: Env, config: Config, log: Logger): Prom
     await node.registered;
     const metrics = metricsOf(node, leaderChanges);
     const status = await openRoleStatus(
-      { opened, history, disk: env.disk, host: wanted.host, settings, security, guard, tlsStatus },
+      { opened, history, memory, disk: env.disk, host: wanted.host, settings, security, guard, tlsStatus },
       {
         role: 'Store',
         metrics,

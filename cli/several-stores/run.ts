@@ -11,6 +11,7 @@ import { ConfigError, createLogger, DiskError, realEnv } from '../../base/index.
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
 import type { Config } from '../config.ts';
 import { waysToConnect } from '../greeting.ts';
+import { withSharedBudget } from '../memory-settings.ts';
 import { HOST, nameOf, type PlannedProcess, type PlaygroundRole } from '../playground/layout.ts';
 import { ProcessGroup } from '../playground/process-group.ts';
 import { untilStopped } from '../run-role.ts';
@@ -117,7 +118,8 @@ async function keepOneReplica(driver: string): Promise<void> {
 /** Runs until it is stopped or any of its processes exits. Rejects with ConfigError, DiskError or PdError. */
 export async function runSeveralStores(config: Config, flags: SeveralStoresFlags): Promise<void> {
   const { 'data-dir': directory } = config.server;
-  const planned = layOut(config, flags.stores);
+  const warn = (message: string): void => void process.stderr.write(`shoal: ${message}\n`);
+  const planned = withSharedBudget(layOut(config, flags.stores), config, realEnv.host, warn);
   let broke: (reason: string) => void = () => undefined;
   const broken = new Promise<string>((resolve) => {
     broke = resolve;

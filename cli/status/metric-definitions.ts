@@ -211,6 +211,13 @@ export const METRICS = {
     [...SQL, 'binlog'],
     "How far PD's timestamps are ahead of this process's clock. The value is negative if they are behind.",
   ),
+  shoal_memory_budget_bytes: gauge(SERVER_COMMANDS, 'The memory budget of the process and its children.'),
+  shoal_memory_used_bytes: gaugeBy(
+    'part',
+    SERVER_COMMANDS,
+    'The memory that each part of the budget uses. The parts do not overlap.',
+  ),
+  shoal_memory_limit_bytes: gaugeBy('part', SERVER_COMMANDS, 'The share of the memory budget that each part has.'),
   shoal_disk_free_bytes: gauge(SERVER_COMMANDS, 'Free space on the file system of the data directory.'),
   shoal_disk_capacity_bytes: gauge(SERVER_COMMANDS, 'The size of the file system of the data directory.'),
   shoal_certificate_expires_seconds: gaugeBy(

@@ -1,8 +1,16 @@
-/** Prometheus metrics that every process exports: free disk space and certificate expiry. */
+/** Prometheus metrics that every process exports: memory, free disk space and certificate expiry. */
 
 import { X509Certificate } from 'node:crypto';
-import { type Disk, type Metrics, recoverWith } from '../../base/index.ts';
+import { type Disk, type MemoryBudget, type Metrics, recoverWith } from '../../base/index.ts';
 import { exportMetric } from './metric-definitions.ts';
+
+export function registerMemory(metrics: Metrics, memory: MemoryBudget): void {
+  const byPart = (field: 'usedBytes' | 'limitBytes') => () =>
+    new Map(memory.usage().map((use) => [use.part, use[field]]));
+  exportMetric(metrics, 'shoal_memory_budget_bytes', () => memory.totalBytes);
+  exportMetric(metrics, 'shoal_memory_used_bytes', byPart('usedBytes'));
+  exportMetric(metrics, 'shoal_memory_limit_bytes', byPart('limitBytes'));
+}
 
 export function registerDisk(metrics: Metrics, disk: Disk, directory: string): void {
   exportMetric(metrics, 'shoal_disk_free_bytes', () =>

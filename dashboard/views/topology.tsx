@@ -31,6 +31,24 @@ function Disk({ disk: { freeBytes, capacityBytes } }: { readonly disk: NonNullab
   );
 }
 
+function Memory({ memory: { budgetBytes, parts } }: { readonly memory: NonNullable<Member['memory']> }) {
+  const usedBytes = parts.reduce((sum, part) => sum + part.usedBytes, 0);
+  return (
+    <details class="memory">
+      <summary>
+        Memory budget: {bytes(usedBytes)} used of {bytes(budgetBytes)}
+      </summary>
+      {parts.map((part) => (
+        <Meter
+          key={part.name}
+          share={part.usedBytes / part.limitBytes}
+          label={`${part.name.replaceAll('_', ' ')}: ${bytes(part.usedBytes)} of ${bytes(part.limitBytes)}`}
+        />
+      ))}
+    </details>
+  );
+}
+
 function MemberBox({ member, status }: { readonly member: Member; readonly status: Status }) {
   const { role, address, state, store, disk, labels, startedMs } = member;
   const { nowMs, problemDetails } = status;
@@ -72,6 +90,7 @@ function MemberBox({ member, status }: { readonly member: Member; readonly statu
         ]}
       />
       {disk !== null && role !== 'gateway' && role !== 'pd' && <Disk disk={disk} />}
+      {member.memory !== null && <Memory memory={member.memory} />}
     </li>
   );
 }

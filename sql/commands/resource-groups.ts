@@ -40,7 +40,9 @@ async function runResourceGroup(
   await resources.groups.change(name, (group) => {
     const isWrong = action === 'create' ? group !== undefined : group === undefined;
     if (!isWrong)
-      return action === 'drop' ? undefined : withOptions(group ?? newGroup(name), options, env.host.processors);
+      return action === 'drop'
+        ? undefined
+        : withOptions(group ?? newGroup(name), options, env.host.machineProcessors ?? env.host.processors);
     const error = group === undefined ? sqlErrors.resourceGroupNotExists(name) : sqlErrors.resourceGroupExists(name);
     if (!conditional) throw error;
     session.state.warn({ level: 'Note', errno: error.errno, message: error.message });

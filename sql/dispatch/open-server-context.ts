@@ -1,6 +1,13 @@
 /** Builds the `ServerContext`: the state that all sessions of a server share. */
 
-import { type Env, type Logger, memoryShares, type OutsideFiles, TemporaryFiles } from '../../base/index.ts';
+import {
+  type Env,
+  type Logger,
+  type MemoryBudget,
+  memoryShares,
+  type OutsideFiles,
+  TemporaryFiles,
+} from '../../base/index.ts';
 import { type Datum, findTimeZone, UTC } from '../../engine/index.ts';
 import { Normalizer } from '../../parser/index.ts';
 import type { ClusterView, Storage } from '../../tikv-lite/index.ts';
@@ -97,6 +104,8 @@ export interface SessionLayerOptions {
         readonly transactionBytes?: number;
       }
     | undefined;
+  /** The layer adds its parts to this budget, and shows all parts in performance_schema. */
+  readonly memoryBudget?: MemoryBudget | undefined;
 }
 
 /** Returns the host:port on which clients connect. */
@@ -212,6 +221,7 @@ export async function openServerContext(
     }),
     statementMemoryBytes: options.memory?.statementBytes ?? shares.statementBytes,
     transactionBytes: Math.min(options.memory?.transactionBytes ?? MAX_TRANSACTION_BYTES, MAX_TRANSACTION_BYTES),
+    memoryBudget: options.memoryBudget,
     cluster: options.cluster,
     members: options.members,
     offload,
@@ -226,6 +236,7 @@ export async function openServerContext(
     replicas,
     version,
   };
+  options.memoryBudget?.measureStatements(context.memory);
   return context;
 }
 

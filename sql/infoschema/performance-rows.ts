@@ -108,6 +108,8 @@ export const performanceRows: RowProviders = {
   setup_consumers: () =>
     Object.entries(CONSUMERS).map(([name, isEnabled]) => ({ NAME: name, ENABLED: isEnabled ? 'YES' : 'NO' })),
   *memory_summary_global_by_event_name({ server }) {
-    yield { EVENT_NAME: 'memory/shoal/heap', CURRENT_NUMBER_OF_BYTES_USED: server.env.host.heapUsedBytes() };
+    const uses = server.memoryBudget?.usage() ?? [{ part: 'heap', usedBytes: server.env.host.heapUsedBytes() }];
+    for (const { part, usedBytes } of uses)
+      yield { EVENT_NAME: `memory/shoal/${part}`, CURRENT_NUMBER_OF_BYTES_USED: usedBytes };
   },
 };

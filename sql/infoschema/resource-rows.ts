@@ -8,7 +8,8 @@ import { timeOf } from './lock-rows.ts';
 import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
 
 function* resourceGroups({ server }: VirtualContext): Generator<VirtualRow> {
-  const last = server.env.host.processors - 1;
+  const { processors, machineProcessors = processors } = server.env.host;
+  const last = machineProcessors - 1;
   for (const group of server.resources.groups.all()) {
     const { name, type, isEnabled, vcpus, threadPriority, ruPerSecond, priority, isBurstable, queryLimit } = group;
     yield {

@@ -7,14 +7,19 @@ import { type Env, PeriodicTask, type Processes, reportIfBug } from '../../base/
 import type { SqlError } from '../../engine/index.ts';
 import { HelperHost } from './helper-host.ts';
 import type { HostedQuery } from './hosted-query.ts';
-import { IDLE_MS, MAX_FAILED_STARTS, MAX_HELPERS } from './limits.ts';
+import { IDLE_MS, MAX_FAILED_STARTS } from './limits.ts';
 import type { ReadProxy } from './read-proxy.ts';
 
 export interface HelperSettings {
   readonly processes: Processes;
   /** The script that a helper runs. It creates a `Helper`. */
   readonly script: string;
+  /** The heap limit of the helper that queries share. */
   readonly heapMegabytes: number;
+  /** The further helpers, which start when a query with long uninterruptible calls needs or occupies one. */
+  readonly extra: { readonly count: number; readonly heapMegabytes: number };
+  /** If false, only queries that would block the server's event loop are offloaded. */
+  readonly takesHeavyQueries: boolean;
   /** Offloads every eligible query, even cheap ones. */
   readonly isForced: boolean;
   /** The directory in which helpers create their spill directories. */
@@ -28,6 +33,8 @@ export class HelperPool {
   readonly #settings: HelperSettings;
   readonly #desk: ReadProxy;
   readonly #hosts = new Set<HelperHost>();
+  /** The helper with the large heap. It may have exited. */
+  #shared: HelperHost | undefined;
   /** Stops idle helpers. It runs only while there are helpers. */
   #idle: PeriodicTask | undefined;
   #started = 0;
@@ -44,11 +51,24 @@ export class HelperPool {
 
   /** Returns a helper for a new query. `isAlone` asks for exclusive use, because the query would block others. */
   host(isAlone: boolean): HelperHost {
-    const free = [...this.#hosts].filter((host) => !host.isTaken && (!isAlone || host.load === 0));
-    const known = free[0] ?? (this.#hosts.size >= MAX_HELPERS ? this.#leastLoaded() : undefined);
-    const host = known ?? this.#start();
+    const host = this.#choose(isAlone);
     if (isAlone) host.isTaken = true;
     return host;
+  }
+
+  /** Prefers the shared helper, in which a query has the most memory. */
+  #choose(isAlone: boolean): HelperHost {
+    const { count, heapMegabytes } = this.#settings.extra;
+    const free = [this.#sharedHost(), ...this.#hosts].find((host) => !host.isTaken && (!isAlone || host.load === 0));
+    if (free !== undefined) return free;
+    if (this.#hosts.size <= count) return this.#start(heapMegabytes);
+    return [...this.#hosts].reduce((one, other) => (other.load < one.load ? other : one));
+  }
+
+  #sharedHost(): HelperHost {
+    if (this.#shared === undefined || !this.#hosts.has(this.#shared))
+      this.#shared = this.#start(this.#settings.heapMegabytes);
+    return this.#shared;
   }
 
   /** False if processes cannot be started. All queries then run in the server. */
@@ -56,18 +76,13 @@ export class HelperPool {
     return this.#failedStarts < MAX_FAILED_STARTS;
   }
 
-  /** Starts a helper if there is none, and returns whether one is ready. */
+  /** Starts the shared helper if it is not running, and returns whether it is ready. */
   warmUp(): boolean {
-    if (this.#hosts.size === 0) this.#start();
-    return [...this.#hosts].some(({ isReady }) => isReady);
+    return this.#sharedHost().isReady;
   }
 
-  #leastLoaded(): HelperHost | undefined {
-    return [...this.#hosts].sort((a, b) => a.load - b.load)[0];
-  }
-
-  #start(): HelperHost {
-    const { processes, script, heapMegabytes, temporaryDirectory } = this.#settings;
+  #start(heapMegabytes: number): HelperHost {
+    const { processes, script, temporaryDirectory } = this.#settings;
     const directory = `${temporaryDirectory}/helper-${++this.#started}`;
     const process = processes.start(script, heapMegabytes, directory);
     // A dead helper cannot remove its spill files. If this removal fails too, the server removes them at its next

@@ -34,11 +34,6 @@ export const HEAVY_MICROS = 100_000;
 /** Cheaper queries do not wait for the first helper to start. They run in the server, in time slices. */
 export const WORTH_WAITING_MICROS = 1_000_000;
 
-/**
- * The maximum number of helpers. Queries share one, except that a query with long uninterruptible calls gets its own.
- */
-export const MAX_HELPERS = 4;
-
 /** The interval of liveness probes to a busy helper, and the number of missed probes after which it is killed. */
 export const PROBE_MS = 1000;
 export const MAX_UNANSWERED_PROBES = 10;

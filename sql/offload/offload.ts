@@ -19,6 +19,7 @@ import { unslicedCalls } from './unsliced-calls.ts';
 
 export class Offload implements PlanOffload {
   readonly #isForced: boolean;
+  readonly #takesHeavyQueries: boolean;
   readonly #tableRows: TableRows;
   readonly helpers: HelperPool;
   /** The number of offloaded queries. */
@@ -26,6 +27,7 @@ export class Offload implements PlanOffload {
 
   constructor(env: Env, settings: HelperSettings, tableRows: TableRows) {
     this.#isForced = settings.isForced;
+    this.#takesHeavyQueries = settings.takesHeavyQueries;
     this.#tableRows = tableRows;
     this.helpers = new HelperPool(env, settings, new ReadProxy(env));
   }
@@ -58,6 +60,7 @@ export class Offload implements PlanOffload {
   }
 
   #isHeavy({ physical }: SelectPlan, parameters: readonly Datum[]): boolean {
+    if (!this.#takesHeavyQueries) return false;
     const micros = weightOf(physical, parameters, this.#tableRows);
     return micros >= HEAVY_MICROS && (this.helpers.warmUp() || micros >= WORTH_WAITING_MICROS);
   }

@@ -6,9 +6,6 @@
  */
 export const MAX_TRANSACTION_BYTES = 1024 * 1024 * 1024;
 
-/** The share of machine memory that a transaction's keys may use outside the heap. Exceeding it gives error 8004. */
-export const TRANSACTION_MEMORY_SHARE = 1 / 4;
-
 /** From this size on, parsing and planning each take tens of milliseconds, so the statement yields between them. */
 export const LONG_STATEMENT_BYTES = 64 * 1024;
 

@@ -1,6 +1,6 @@
 /** The state that all sessions of a server share. */
 
-import type { Env, Logger } from '../../base/index.ts';
+import type { Env, Logger, MemoryBudget } from '../../base/index.ts';
 import type { TimeZone } from '../../engine/index.ts';
 import type { Normalizer } from '../../parser/index.ts';
 import type { ClusterView, Storage } from '../../tikv-lite/index.ts';
@@ -82,6 +82,8 @@ export interface ServerContext {
   readonly transactionBytes: number;
   /** The memory limit of one statement. Exceeding it gives error 1037. */
   readonly statementMemoryBytes: number;
+  /** Undefined if the layer runs without a budget. */
+  readonly memoryBudget?: MemoryBudget | undefined;
   /** The regions and stores, or undefined if the storage has none. */
   readonly cluster: ClusterView | undefined;
   /** The cluster's processes, or undefined if they cannot be queried. */

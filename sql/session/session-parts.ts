@@ -3,7 +3,7 @@
  * connects them to the session's variables.
  */
 
-import { InterruptibleWaits } from '../../base/index.ts';
+import { InterruptibleWaits, memoryShares } from '../../base/index.ts';
 import { findCollation, sqlErrors } from '../../engine/index.ts';
 import type { ConnectionIdentity } from '../server/session-port.ts';
 import { Capability } from '../server/wire/constants.ts';
@@ -11,7 +11,6 @@ import { readOnlyServerError } from '../variables/read-only.ts';
 import { normalizeSqlMode } from '../variables/sql-mode.ts';
 import { type ComputedVariable, SessionVariables } from '../variables/variable-store.ts';
 import { HeldLocks } from './held-locks.ts';
-import { TRANSACTION_MEMORY_SHARE } from './limits.ts';
 import type { Session } from './session.ts';
 import { SessionState } from './session-state.ts';
 import { type IsolationLevel, TransactionControl } from './transaction-control.ts';
@@ -87,7 +86,7 @@ export function openTransactionControl(session: Session): TransactionControl {
     maxBytes: server.transactionBytes,
     spill: server.memory.files && {
       files: server.memory.files,
-      memoryBytes: env.host.memoryBytes * TRANSACTION_MEMORY_SHARE,
+      memoryBytes: memoryShares(env.host).transactionKeysBytes,
     },
     checkInterrupted: () => session.planRunner.checkInterrupted(),
     waits: new InterruptibleWaits(env.timers),

@@ -5,7 +5,7 @@
  * prepared the transaction has these rows. If another one rolls it back, the binlog does not mention it at all.
  */
 
-import type { Key, KeyRange } from '../../base/index.ts';
+import { type Key, type KeyRange, memoryShares } from '../../base/index.ts';
 import { isRecordKey, tableIdOfKey } from '../../engine/index.ts';
 import type { EarlierWrite, Transaction, TransactionOptions } from '../../tikv-lite/index.ts';
 import {
@@ -16,7 +16,6 @@ import {
   writeBinlogNote,
   type XaNote,
 } from '../catalog/binlog-records.ts';
-import { TRANSACTION_MEMORY_SHARE } from './limits.ts';
 import type { ServerContext } from './server-context.ts';
 
 const TABLES: KeyRange = { start: 't' as Key, end: 'u' as Key };
@@ -35,7 +34,7 @@ export function limitsForLog({
 }: ServerContext): Pick<TransactionOptions, 'maxMemoryBytes' | 'spill'> {
   return {
     maxMemoryBytes: transactionBytes,
-    spill: memory.files && { files: memory.files, memoryBytes: env.host.memoryBytes * TRANSACTION_MEMORY_SHARE },
+    spill: memory.files && { files: memory.files, memoryBytes: memoryShares(env.host).transactionKeysBytes },
   };
 }
 

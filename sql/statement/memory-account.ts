@@ -3,17 +3,14 @@
  * continue.
  */
 
-import type { Host, TemporaryFiles } from '../../base/index.ts';
+import { type Host, isHeapTight, type TemporaryFiles } from '../../base/index.ts';
 import { type HoldingContext, type MemoryTracker, type SpillUse, sqlErrors } from '../../engine/index.ts';
 
 /** Above this share of the limit, operators that can spill to disk do so. */
 const TIGHT_SHARE = 0.6;
 
-/** Above this heap usage, the process is at risk regardless of the tracked memory. */
-const FULL_HEAP_SHARE = 0.8;
-
 /** The heap usage is checked again after this many bytes were charged. */
-const LOOK_BYTES = 4 * 1024 * 1024;
+const LOOK_BYTES = 1024 * 1024;
 
 /** The bytes of a cursor's rows that are kept in memory. */
 const LASTING_BYTES = 256 * 1024;
@@ -66,7 +63,7 @@ export class MemoryAccount implements MemoryTracker {
     if (this.#usedBytes + bytes > this.limitBytes * TIGHT_SHARE) return true;
     if (this.#host !== undefined && this.#sinceLook + bytes > LOOK_BYTES) {
       this.#sinceLook = 0;
-      this.#isHeapFull = this.#host.heapUsedBytes() > this.#host.heapLimitBytes * FULL_HEAP_SHARE;
+      this.#isHeapFull = isHeapTight(this.#host);
     }
     return this.#isHeapFull;
   }

@@ -94,6 +94,26 @@ test('queries, how long they took and their errors are counted', async () => {
   assert.match(metrics, /^shoal_sql_errors\{errno="1049"\} 1$/m);
 });
 
+test('SQL and the metrics show the parts of the memory budget', async () => {
+  const parts = ['block_cache', 'columnar', 'heap', 'helpers', 'other', 'range_cache', 'statements', 'write_buffers'];
+  const connection = await createConnection({ uri: server.url, rowsAsArray: true });
+  const column = async (sql: string): Promise<unknown[]> => ((await connection.query(sql))[0] as unknown[]).flat();
+  assert.deepEqual(
+    await column('SELECT event_name FROM performance_schema.memory_summary_global_by_event_name ORDER BY 1'),
+    parts.map((part) => `memory/shoal/${part}`),
+  );
+  const used = await column(
+    "SELECT device_name FROM information_schema.cluster_load WHERE name = 'used-bytes' AND value > 0",
+  );
+  await connection.end();
+  for (const part of ['heap', 'range_cache', 'other']) assert.ok(used.includes(part), part);
+  const metrics = await (await fetch(`http://127.0.0.1:${server.statusPort}/metrics`)).text();
+  const limits = [...metrics.matchAll(/^shoal_memory_limit_bytes\{.*\} (\d+)$/gm)].map(([, bytes]) => Number(bytes));
+  const budget = Number(/^shoal_memory_budget_bytes (\d+)$/m.exec(metrics)?.[1]);
+  assert.equal(limits.length, parts.length);
+  assert.equal(Math.ceil((100 * limits.reduce((sum, bytes) => sum + bytes)) / budget), 100);
+});
+
 test('a second process on the same directory is refused by name', async () => {
   const { code, output } = await startOnceMore();
   assert.equal(code, 1);

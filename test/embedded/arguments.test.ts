@@ -42,6 +42,15 @@ test('a misspelled dataDir is an error, and another unknown option a warning', a
   match(warnings()[0] ?? '', /unknown option 'timezone'/);
 });
 
+test('memoryBudgetMb limits the memory of statements, and an impossible value is an error', async () => {
+  for (const memoryBudgetMb of ['1024', 600.5, Number.NaN, null])
+    await rejects(Shoal.create({ memoryBudgetMb } as CreateOptions), TypeError);
+  for (const memoryBudgetMb of [0, -1, 511, 2 ** 40]) await rejects(Shoal.create({ memoryBudgetMb }), RangeError);
+  await using db = await Shoal.create({ memoryBudgetMb: 512 });
+  // The pattern would need 200 MB to be compiled.
+  await rejects(db.query("SELECT 'a' REGEXP REPEAT('a', 1000000)"), { errno: 1037 });
+});
+
 test('setups that differ only in their variables get their own databases', async (t) => {
   const directory = await scratch(t);
   await mkdir(join(directory, 'node_modules'));

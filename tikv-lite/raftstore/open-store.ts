@@ -70,6 +70,8 @@ export interface StoreOptions {
   readonly shortcuts?: boolean | undefined;
   /** The engine's block cache; default 64 MB. */
   readonly blockCacheBytes?: number;
+  /** The size of one memtable of the engine. */
+  readonly writeBufferBytes?: number;
   /** Size of a log segment, at least 256 KB; default 16 MB. Three quarters of it bound a proposal, too. */
   readonly segmentBytes?: number;
   /** The limit on proposals in flight over all regions; beyond it, 'server-is-busy'. Default 100 MB. */
@@ -264,7 +266,7 @@ async function withCache(engine: KvEngine, options: StoreOptions): Promise<KvEng
 async function openLevelBelow(env: Env, options: StoreOptions, files: StoredFiles | undefined): Promise<KvEngine> {
   const { clock, disk, timers } = env;
   const directory = `${options.directory}/kv`;
-  const { blockCacheBytes } = options;
+  const { blockCacheBytes, writeBufferBytes } = options;
   const onDamage = (problem: string): void => options.logger?.fatal(problem);
   const open = (verifiedFiles?: StoredFiles) =>
     openLevelEngine({
@@ -277,6 +279,7 @@ async function openLevelBelow(env: Env, options: StoreOptions, files: StoredFile
       shortcuts: options.shortcuts,
       onWarning: (message) => options.logger?.warn(message),
       ...(blockCacheBytes === undefined ? {} : { blockCacheBytes }),
+      ...(writeBufferBytes === undefined ? {} : { writeBufferBytes }),
     });
   const engine = await open(files).catch(async (error: unknown) => {
     if (!(error instanceof DiskError) || error.code !== 'ENOSPC') throw error;

@@ -74,6 +74,9 @@ export interface StoreNodeOptions {
   readonly isTikvOnly?: boolean | undefined;
   readonly cacheBytes?: number | undefined;
   readonly blockCacheBytes?: number | undefined;
+  readonly writeBufferBytes?: number | undefined;
+  /** The memory for recent changes, from which change feeds resume without a scan. */
+  readonly recentBytes?: number | undefined;
   readonly segmentBytes?: number | undefined;
   /** When regions are split; by default as in TiKV. */
   readonly splitLimits?: Partial<SplitLimits> | undefined;
@@ -171,7 +174,7 @@ async function assemble(env: Env, options: StoreNodeOptions, bootstrap: Bootstra
     },
     logger,
   });
-  const feeds = new RegionFeeds({ host, oracle: pd, timers: env.timers });
+  const feeds = new RegionFeeds({ host, oracle: pd, timers: env.timers, recentBytes: options.recentBytes });
   const tikvFeeds =
     options.isTikvOnly === true
       ? [new TikvOnlyFeeds({ feeds, timers: env.timers, store: () => defined(store, 'the store is open') })]
@@ -275,7 +278,8 @@ function open(
   features: StoreFeatures,
   observers: readonly RegionObserver[],
 ): Promise<Store> {
-  const { directory, transport, logger, cacheBytes, blockCacheBytes, segmentBytes, claimed, openLog } = options;
+  const { directory, transport, logger, cacheBytes, blockCacheBytes, writeBufferBytes, segmentBytes } = options;
+  const { claimed, openLog } = options;
   return openStore(env, {
     directory,
     transport,
@@ -288,6 +292,7 @@ function open(
     ...(logger && { logger }),
     ...(cacheBytes !== undefined && { cacheBytes }),
     ...(blockCacheBytes !== undefined && { blockCacheBytes }),
+    ...(writeBufferBytes !== undefined && { writeBufferBytes }),
     ...(segmentBytes !== undefined && { segmentBytes }),
     ...(openLog && { openLog }),
   });

@@ -2,12 +2,13 @@
 
 import { createHash } from 'node:crypto';
 import { readFileSync, readlinkSync } from 'node:fs';
-import { cpus, hostname, tmpdir, totalmem } from 'node:os';
+import { availableParallelism, cpus, hostname, tmpdir, totalmem } from 'node:os';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { reportIfBug } from '../../bugs.ts';
 import type { Host } from '../env.ts';
 import { YOUNG_BYTES } from '../heap-headroom.ts';
+import { cpuQuota } from './cpu-quota.ts';
 import { runtime } from './runtime.ts';
 
 /** Without a container limit, `constrainedMemory` returns 0 or a huge number. */
@@ -17,13 +18,14 @@ function memoryBytes(): number {
 }
 
 /**
- * V8's limit includes the young generation, which is 192 MB in Node 24 however small the old generation is configured.
+ * V8's limit includes the young generation, whose size depends on Node's version and flags. If the size of the old
+ * generation is known, the usual young generation is added instead.
  */
 function heapLimitBytes(): number {
   const flags = `${process.env['NODE_OPTIONS'] ?? ''} ${process.execArgv.join(' ')}`;
   const oldMb = Number([...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1] ?? 0);
   const limitBytes = getHeapStatistics().heap_size_limit;
-  return oldMb > 0 ? Math.min(limitBytes, oldMb * 1024 * 1024 + YOUNG_BYTES) : limitBytes;
+  return oldMb > 0 ? Math.min(limitBytes, oldMb * 1024 * 1024) + YOUNG_BYTES : limitBytes;
 }
 
 let collect: NodeJS.GCFunction | undefined = globalThis.gc;
@@ -53,10 +55,38 @@ function processSpaceId(): string {
   return hash.digest('hex').slice(0, 16);
 }
 
-type Heap = Pick<Host, 'heapLimitBytes' | 'heapUsedBytes' | 'collectGarbage'>;
+/** Returns '' if the file cannot be read. Deno would ask the user for the permission. */
+function linuxFile(path: string): string {
+  if (process.platform !== 'linux' || runtime === 'deno') return '';
+  try {
+    return readFileSync(path, 'latin1');
+  } catch (error) {
+    reportIfBug(error);
+    return '';
+  }
+}
+
+function privateBytes(processId?: number): number | undefined {
+  const kilobytes = /^RssAnon:\s*(\d+)/m.exec(linuxFile(`/proc/${processId ?? 'self'}/status`))?.[1];
+  if (kilobytes !== undefined) return Number(kilobytes) * 1024;
+  return processId === undefined ? process.memoryUsage.rss() : undefined;
+}
+
+/** V8 reads this flag after each full collection. With 0 it chooses the growth itself. */
+function setHeapGrowth(factor = 1): void {
+  setFlagsFromString(`--heap-growing-percent=${Math.round((factor - 1) * 100)}`);
+}
+
+type Heap = Pick<Host, 'heapLimitBytes' | 'heapUsedBytes' | 'heapResidentBytes' | 'collectGarbage' | 'setHeapGrowth'>;
 
 function v8Heap(): Heap {
-  return { heapLimitBytes: heapLimitBytes(), heapUsedBytes: () => getHeapStatistics().used_heap_size, collectGarbage };
+  return {
+    heapLimitBytes: heapLimitBytes(),
+    heapUsedBytes: () => getHeapStatistics().used_heap_size,
+    heapResidentBytes: () => getHeapStatistics().total_physical_size,
+    collectGarbage,
+    setHeapGrowth,
+  };
 }
 
 declare const Bun: { gc(isSynchronous: boolean): void };
@@ -75,8 +105,10 @@ function bunHeap(): Heap {
 export const realHost: Host = {
   ...(runtime === 'bun' ? bunHeap() : v8Heap()),
   memoryBytes: memoryBytes(),
+  privateBytes,
   temporaryDirectory: tmpdir(),
-  processors: cpus().length,
+  processors: Math.min(availableParallelism(), cpuQuota(linuxFile)),
+  machineProcessors: cpus().length,
   variables: process.env,
   processSpaceId,
 };

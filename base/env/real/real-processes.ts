@@ -26,12 +26,15 @@ const MAX_LAST_WORDS = 4096;
 const INTERRUPTED_SLOTS = 1024;
 /** Sizes V8's pool of compiler and GC threads to the number of cores minus one, instead of four. */
 const THREADS_BY_CORES = '--v8-pool-size=0';
+/** V8 sizes the young generation by the machine's memory, so for a smaller heap it must be reduced too. */
+const SMALL_HEAP_MEGABYTES = 512;
 
 function start(
   keepsParentAlive: boolean,
   ...[script, heapMegabytes, ...scriptArguments]: Parameters<Processes['start']>
 ): ChildProcess {
   const flags = [`--max-old-space-size=${heapMegabytes}`, THREADS_BY_CORES];
+  if (heapMegabytes < SMALL_HEAP_MEGABYTES) flags.push(`--max-semi-space-size=${Math.ceil(heapMegabytes / 64)}`);
   const child = spawn(process.execPath, [...flags, script, ...scriptArguments], {
     // Node's sockets need 'overlapped' on Windows. On other systems it means 'pipe'.
     stdio: ['ignore', 'ignore', 'pipe', 'overlapped', 'overlapped'],

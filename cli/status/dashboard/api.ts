@@ -5,6 +5,12 @@
 
 export type Role = 'server' | 'gateway' | 'pd' | 'store' | 'binlog' | 'columnar';
 
+export interface MemoryPart {
+  readonly name: string;
+  readonly usedBytes: number;
+  readonly limitBytes: number;
+}
+
 export interface Member {
   readonly role: Role;
   readonly address: string;
@@ -18,6 +24,8 @@ export interface Member {
   readonly isLeader: boolean;
   readonly cpuCores: number | null;
   readonly memoryBytes: number | null;
+  /** Null if the process reports no memory budget. */
+  readonly memory: { readonly budgetBytes: number; readonly parts: readonly MemoryPart[] } | null;
   readonly disk: { readonly freeBytes: number; readonly capacityBytes: number } | null;
   readonly store: { readonly id: number; readonly regions: number; readonly leaders: number } | null;
 }

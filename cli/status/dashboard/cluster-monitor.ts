@@ -141,5 +141,5 @@ export class ClusterMonitor {
 }
 
 function unknown(member: Member): Member {
-  return { ...member, state: 'Unknown', cpuCores: null, memoryBytes: null };
+  return { ...member, state: 'Unknown', cpuCores: null, memoryBytes: null, memory: null };
 }

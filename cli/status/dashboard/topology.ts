@@ -26,6 +26,24 @@ function labelsOf({ config }: MemberReport, store: StoreSummary | undefined): re
   return Object.entries(JSON.parse(config['server.labels'] ?? '{}') as object).map(([key, value]) => `${key}=${value}`);
 }
 
+function memoryOf({ load }: MemberReport): Member['memory'] {
+  const named = (wanted: string): ReadonlyMap<string, number> =>
+    new Map(
+      load.flatMap(({ device, deviceName, name, value }) =>
+        device === 'memory' && name === wanted ? [[deviceName, Number(value)]] : [],
+      ),
+    );
+  const limits = named('limit-bytes');
+  const budgetBytes = limits.get('budget');
+  if (budgetBytes === undefined) return null;
+  const parts = [...named('used-bytes')].map(([name, usedBytes]) => ({
+    name,
+    usedBytes,
+    limitBytes: limits.get(name) ?? 0,
+  }));
+  return { budgetBytes, parts };
+}
+
 function capitalized(word: string): string {
   return word.charAt(0).toUpperCase() + word.slice(1);
 }
@@ -48,6 +66,7 @@ export function memberOf(report: MemberReport, stores: readonly StoreSummary[], 
     isLeader: report.isLeader ?? sample?.isPdLeader === 1,
     cpuCores: sample?.cpuCores ?? null,
     memoryBytes: sample?.memoryBytes ?? null,
+    memory: memoryOf(report),
     disk: freeBytes === undefined || capacityBytes === undefined ? (store?.disk ?? null) : { freeBytes, capacityBytes },
     store: store === undefined ? null : { id: store.storeId, regions: store.regionCount, leaders: store.leaderCount },
   };

@@ -58,6 +58,11 @@ export class ColumnarNodes {
     this.#looks.startNow();
   }
 
+  /** The processes of this gateway that combine the results of the nodes. */
+  get processIds(): readonly number[] {
+    return this.#helpers.processIds;
+  }
+
   async #look(): Promise<void> {
     const { driver, links } = this.#options;
     let nodes: readonly string[];

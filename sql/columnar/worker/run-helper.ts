@@ -32,8 +32,6 @@ export function runHelper({ eagerThreads, ...sizes }: HelperTuning = {}): void {
   // itself.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);
   const { connection, isInterrupted } = connectToParent();
-  /** A helper has no caches, so queries get that memory too. */
-  const { statementsBytes, cacheBytes } = memoryShares(realEnv.host);
   const [, script = '', temporaryDirectory = tmpdir(), copiesMegabytes, copiesDirectory = '', shard = '', wanted] =
     process.argv;
   const { processors, heapLimitBytes } = realEnv.host;
@@ -43,7 +41,7 @@ export function runHelper({ eagerThreads, ...sizes }: HelperTuning = {}): void {
     env: realEnv,
     connection,
     isInterrupted,
-    memoryBytes: statementsBytes + cacheBytes,
+    memoryBytes: memoryShares(realEnv.host).helperStatementsBytes,
     temporaryDirectory,
     copies: new ReplicaStore({
       env: realEnv,

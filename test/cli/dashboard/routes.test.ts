@@ -47,6 +47,8 @@ test('the views show what failed and why, the tables and the server', async () =
   assert.equal((await dashboard.view('tables'))[0]?.name, 'item');
   const { state, port, members, load } = await dashboard.view('status');
   assert.deepEqual([state, port, members.map(({ role }) => role)], ['healthy', server.sqlPort, ['server']]);
+  const heap = members[0]?.memory?.parts.find(({ name }) => name === 'heap');
+  assert.ok(heap !== undefined && heap.usedBytes > 0 && heap.limitBytes < Number(members[0]?.memory?.budgetBytes));
   assert.ok(load.queriesPerSecond > 0, 'the first request sees the load');
   assert.equal((await dashboard.view('jobs')).ddl[0]?.name, 'shop.item');
   assert.deepEqual(await dashboard.view('replication'), { readers: [], channels: [] });

@@ -15,6 +15,8 @@ export const helperSettings: HelperSettings = {
   processes: realProcesses,
   script: join(import.meta.dirname, '..', '..', '..', 'cli', 'helper.js'),
   heapMegabytes: HEAP_MEGABYTES,
+  extra: { count: 3, heapMegabytes: HEAP_MEGABYTES },
+  takesHeavyQueries: true,
   isForced: true,
   temporaryDirectory: join(tmpdir(), `shoal-helpers-${process.pid}`),
 };

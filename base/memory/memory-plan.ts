@@ -1,0 +1,163 @@
+/**
+ * Divides the memory budget of a server among its parts. Each part has a weight, a minimum that it needs to work, and
+ * a maximum beyond which more is useless. Parts that the server lacks, or that are configured, leave the rest of the
+ * budget to the others. All sizes are whole MiB. docs/memory.md has the results for some budgets.
+ */
+
+import { apportion, type Claim } from './apportion.ts';
+
+/** The smallest budget of a server with all parts. */
+export const MIN_SERVER_BUDGET_MB = 512;
+
+/** What runs in a process and in its children. */
+export interface MemoryNeeds {
+  /** Statements run in the process itself. */
+  readonly hasSql: boolean;
+  /** A store on disk, or one whose data is in the heap. */
+  readonly store: 'disk' | 'memory' | 'none';
+  readonly hasHelpers: boolean;
+  readonly hasColumnar: boolean;
+}
+
+/** The configured sizes. Zero or absent means a share of the budget. */
+export interface MemoryOverrides {
+  /** The least size of the heap. */
+  readonly heapMb?: number;
+  readonly rangeCacheMb?: number;
+  readonly blockCacheMb?: number;
+  /** The heap limit of every child process. */
+  readonly childHeapMb?: number;
+  readonly columnarDataMb?: number;
+}
+
+/** The helper processes, which run expensive queries. */
+export interface HelperPlan {
+  /** The heap limit of the helper that queries share. */
+  readonly heapMb: number;
+  /** The number of further helpers, for queries that would block the first one, and the heap limit of each. */
+  readonly extraCount: number;
+  readonly extraHeapMb: number;
+  /** False if the helper is so small that only queries that would block the server should run there. */
+  readonly takesHeavyQueries: boolean;
+}
+
+/** The parts of a budget, which do not overlap. */
+export interface MemoryParts {
+  /** Code, thread stacks, queues, and buffers that wait for the garbage collector. */
+  readonly reserve: number;
+  readonly heap: number;
+  /** The range cache with its Bloom filters. */
+  readonly rangeCache: number;
+  readonly blockCache: number;
+  readonly writeBuffers: number;
+  readonly helpers: number;
+  /** The columnar process, apart from the replicas' data. */
+  readonly columnarProcess: number;
+  readonly columnarData: number;
+}
+
+export interface MemoryPlan {
+  readonly budgetMb: number;
+  readonly parts: MemoryParts;
+  /** The sum of the parts. It exceeds the budget if the minimums and the configured sizes do. */
+  readonly plannedMb: number;
+  readonly rangeCacheMb: number;
+  /** The size of one memtable. */
+  readonly writeBufferMb: number;
+  /** The recent changes that a store keeps for change feeds. They are part of the reserve. */
+  readonly recentChangesMb: number;
+  readonly helpers: HelperPlan;
+  readonly columnarHeapMb: number;
+}
+
+const ABSENT: Claim = { weight: 0, min: 0 };
+
+/** The Bloom filters of the range cache add up to an eighth to its size. */
+const WITH_FILTERS = 9 / 8;
+/** The range cache has an object in the heap for each page, so it is limited to this multiple of the heap. */
+const CACHE_PER_HEAP = 4;
+/** The storage engine and LevelDB each have an active memtable, and one that is being written out. */
+const MEMTABLES = 4;
+const MAX_RECENT_CHANGES_MB = 32;
+
+/** What a child process needs in addition to the old generation of its heap. */
+const CHILD_OVERHEAD_MB = 24;
+const MAX_CHILD_HEAP_MB = 4096;
+const MIN_HELPER_MB = 72;
+const MAX_EXTRA_HELPERS = 3;
+/** The least share of the helpers' memory that the first one gets. */
+const FIRST_HELPER_SHARE = 5 / 8;
+/** With less for all helpers, a query has far more memory in the server than it would have in a helper. */
+const HEAVY_HELPERS_MB = 320;
+
+function fixedOr(sizeMb: number, claim: Claim, partMb = sizeMb): Claim {
+  return sizeMb > 0 ? { weight: 0, min: Math.ceil(partMb) } : claim;
+}
+
+function claimsOf(
+  { hasSql, store, hasHelpers, hasColumnar }: MemoryNeeds,
+  { heapMb = 0, rangeCacheMb = 0, blockCacheMb = 0, childHeapMb = 0, columnarDataMb = 0 }: MemoryOverrides,
+  heapLimitMb: number,
+): Readonly<Record<keyof MemoryParts, Claim>> {
+  const onDisk = (claim: Claim): Claim => (store === 'disk' ? claim : ABSENT);
+  const child = (claim: Claim): Claim => fixedOr(childHeapMb, claim, childHeapMb + CHILD_OVERHEAD_MB);
+  const maxCacheMb = CACHE_PER_HEAP * heapLimitMb;
+  const maxChildMb = MAX_CHILD_HEAP_MB + CHILD_OVERHEAD_MB;
+  return {
+    reserve: { weight: 12, min: store === 'disk' ? 96 : 48, max: 1024 },
+    heap: {
+      weight: (hasSql ? 44 : 16) + (store === 'memory' ? 100 : 0),
+      min: Math.max(heapMb, hasSql ? 176 : 80),
+      max: heapLimitMb,
+    },
+    rangeCache: onDisk(fixedOr(rangeCacheMb, { weight: 22, min: 27, max: maxCacheMb }, rangeCacheMb * WITH_FILTERS)),
+    blockCache: onDisk(fixedOr(blockCacheMb, { weight: 10, min: 12 })),
+    writeBuffers: onDisk({ weight: 6, min: MEMTABLES * 8, max: MEMTABLES * 64 }),
+    helpers: hasHelpers ? child({ weight: 18, min: MIN_HELPER_MB, max: maxChildMb / FIRST_HELPER_SHARE }) : ABSENT,
+    columnarProcess: hasColumnar ? child({ weight: hasSql ? 11 : 60, min: 80, max: maxChildMb }) : ABSENT,
+    columnarData: hasColumnar ? fixedOr(columnarDataMb, { weight: hasSql ? 11 : 60, min: 16 }) : ABSENT,
+  };
+}
+
+/** Each further helper gets an eighth of the helpers' memory, and the first one the rest. */
+function helperPlanOf(partMb: number, configuredHeapMb: number): HelperPlan {
+  if (configuredHeapMb > 0) {
+    const heapMb = configuredHeapMb;
+    return { heapMb, extraCount: MAX_EXTRA_HELPERS, extraHeapMb: heapMb, takesHeavyQueries: true };
+  }
+  const extraMb = Math.max(MIN_HELPER_MB, Math.floor(partMb / 8));
+  const extraCount = Math.min(MAX_EXTRA_HELPERS, Math.floor((partMb * (1 - FIRST_HELPER_SHARE)) / extraMb));
+  return {
+    heapMb: Math.max(0, partMb - extraCount * extraMb - CHILD_OVERHEAD_MB),
+    extraCount,
+    extraHeapMb: extraMb - CHILD_OVERHEAD_MB,
+    takesHeavyQueries: partMb >= HEAVY_HELPERS_MB,
+  };
+}
+
+/** `heapLimitMb` is the limit that the JavaScript runtime has set for this process. */
+export function planMemory(
+  { budgetMb, heapLimitMb }: { readonly budgetMb: number; readonly heapLimitMb: number },
+  needs: MemoryNeeds,
+  overrides: MemoryOverrides = {},
+): MemoryPlan {
+  const claims = claimsOf(needs, overrides, heapLimitMb);
+  const sizes = apportion(budgetMb, Object.values(claims));
+  const entries = Object.keys(claims).map((name, at) => [name, sizes[at]]);
+  const parts = Object.fromEntries(entries) as Record<keyof MemoryParts, number>;
+  return {
+    budgetMb,
+    parts,
+    plannedMb: sizes.reduce((sum, size) => sum + size, 0),
+    rangeCacheMb: Math.floor(parts.rangeCache / WITH_FILTERS),
+    writeBufferMb: Math.floor(parts.writeBuffers / MEMTABLES),
+    recentChangesMb: Math.min(MAX_RECENT_CHANGES_MB, Math.floor(parts.reserve / 12)),
+    helpers: helperPlanOf(parts.helpers, overrides.childHeapMb ?? 0),
+    columnarHeapMb: Math.max(0, parts.columnarProcess - CHILD_OVERHEAD_MB),
+  };
+}
+
+/** Returns `share` of the available memory, but all of it up to the smallest budget of a server. */
+export function defaultBudgetMb(availableMb: number, share: number): number {
+  return Math.floor(Math.max(Math.min(availableMb, MIN_SERVER_BUDGET_MB), availableMb * share));
+}

@@ -1,0 +1,73 @@
+/**
+ * Divides the JavaScript heap of a process. While a value is processed, it exists in several copies: the bytes read,
+ * the computed result, and garbage that is not collected yet. Statements therefore get only about a third of the heap.
+ * The rest is left for plans, code and the garbage collector.
+ */
+
+import type { Host } from '../env/env.ts';
+
+const MEGABYTE = 1024 * 1024;
+
+/** The heap size of an idle server. */
+const IDLE_BYTES = 64 * MEGABYTE;
+const MIN_SHARED_BYTES = 32 * MEGABYTE;
+
+/** The least share of the machine's memory that is left for use outside the heap. */
+const OUTSIDE_SHARE = 0.3;
+const STATEMENTS_SHARE = 0.35;
+/** The share of the statements' memory that a single one may use. */
+const ONE_STATEMENT_SHARE = 0.75;
+/** The share of the budget for the keys of one transaction. The minimum includes the values that it does not spill. */
+const TRANSACTION_SHARE = 1 / 4;
+const MIN_TRANSACTION_BYTES = 64 * MEGABYTE;
+
+export interface MemoryShares {
+  /** The memory limit for the operators of all running statements together, and for those of a single statement. */
+  readonly statementsBytes: number;
+  readonly statementBytes: number;
+  /** The limit for all statements of a helper process, which has little else in its heap. */
+  readonly helperStatementsBytes: number;
+  /**
+   * The memory limit for the syntax trees and plans of running statements, and the limit for each of the two plan
+   * caches (query texts and prepared statements).
+   */
+  readonly planBytes: number;
+  readonly keptPlansBytes: number;
+  /**
+   * The size of the largest single value or packet that can be processed. Several copies of it exist at the same time,
+   * but only briefly, so it depends on the heap limit and not on the heap's share of the budget.
+   */
+  readonly valueBytes: number;
+  /** The memory that one transaction may use outside the heap. Exceeding it gives error 8004. */
+  readonly transactionKeysBytes: number;
+}
+
+function sharedOf(heapBytes: number): number {
+  return Math.max(MIN_SHARED_BYTES, heapBytes - IDLE_BYTES);
+}
+
+export function memoryShares({
+  heapLimitBytes,
+  memoryBytes,
+  budget,
+}: Pick<Host, 'heapLimitBytes' | 'memoryBytes' | 'budget'>): MemoryShares {
+  const usableBytes = Math.min(heapLimitBytes, memoryBytes * (1 - OUTSIDE_SHARE));
+  const shared = sharedOf(Math.min(usableBytes, budget?.heapBytes ?? usableBytes));
+  const statementsBytes = Math.floor(shared * STATEMENTS_SHARE);
+  const transactionBytes = (budget?.totalBytes ?? memoryBytes) * TRANSACTION_SHARE;
+  return {
+    statementsBytes,
+    statementBytes: Math.floor(statementsBytes * ONE_STATEMENT_SHARE),
+    helperStatementsBytes: Math.floor(shared * 0.55),
+    planBytes: Math.floor(shared * 0.35),
+    keptPlansBytes: Math.floor(shared * 0.08),
+    valueBytes: Math.floor(sharedOf(usableBytes) / 12),
+    transactionKeysBytes: Math.floor(Math.max(MIN_TRANSACTION_BYTES, transactionBytes)),
+  };
+}
+
+/** Returns the size of the heap that gives statements the wanted limits. Zero stands for any limit. */
+export function heapBytesFor(wanted: Pick<MemoryShares, 'statementsBytes' | 'statementBytes'>): number {
+  const statementsBytes = Math.max(wanted.statementsBytes, wanted.statementBytes / ONE_STATEMENT_SHARE);
+  return IDLE_BYTES + Math.ceil(statementsBytes / STATEMENTS_SHARE);
+}

@@ -1,0 +1,89 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { cpuQuota } from '../../base/env/real/cpu-quota.ts';
+import { apportion, type Host, MemoryBudget, type MemoryNeeds, planMemory, realEnv } from '../../base/index.ts';
+import { heapGrowthFor } from '../../base/memory/heap-pacing.ts';
+
+const MB = 2 ** 20;
+const SERVER: MemoryNeeds = { hasSql: true, store: 'disk', hasHelpers: true, hasColumnar: true };
+const limits = (budgetMb: number) => ({ budgetMb, heapLimitMb: 4096 });
+
+test('apportion gives what a bound leaves over to the other claims', () => {
+  const claims = [
+    { weight: 1, min: 0, max: 10 },
+    { weight: 1, min: 0 },
+    { weight: 0, min: 30 },
+  ];
+  assert.deepEqual(apportion(100, claims), [10, 60, 30]);
+  assert.deepEqual(apportion(20, claims), [0, 0, 30]);
+});
+
+test('the parts fill every budget from 512 MiB upwards without exceeding it', () => {
+  for (let budgetMb = 512; budgetMb < 1_000_000; budgetMb = Math.ceil(budgetMb * 1.1)) {
+    const { plannedMb, parts, helpers, writeBufferMb } = planMemory(limits(budgetMb), SERVER);
+    assert.ok(plannedMb <= budgetMb && plannedMb > budgetMb - 10, `${plannedMb} of ${budgetMb}`);
+    assert.ok(parts.heap <= 4096 && writeBufferMb >= 8 && writeBufferMb <= 64);
+    assert.ok(helpers.heapMb >= helpers.extraHeapMb);
+    assert.ok(helpers.heapMb + helpers.extraCount * helpers.extraHeapMb < parts.helpers);
+  }
+});
+
+test('the caches of a large machine are not limited to a share of the heap', () => {
+  const { rangeCacheMb, parts } = planMemory(limits(51_200), SERVER);
+  assert.ok(rangeCacheMb + parts.blockCache > 20_000);
+});
+
+test('a configured part has its size, and the others share the rest', () => {
+  const plain = planMemory(limits(2048), SERVER);
+  for (const rangeCacheMb of [1, 85, 1001]) {
+    const plan = planMemory(limits(2048), SERVER, { rangeCacheMb, blockCacheMb: 43 });
+    assert.deepEqual([plan.rangeCacheMb, plan.parts.blockCache], [rangeCacheMb, 43]);
+    assert.ok(plan.plannedMb <= 2048);
+    assert.equal(plan.parts.heap < plain.parts.heap, rangeCacheMb === 1001);
+  }
+});
+
+test('the reported parts add up to the memory of the process and its children', () => {
+  const host: Host = {
+    ...realEnv.host,
+    heapResidentBytes: () => 100 * MB,
+    privateBytes: (processId) => (processId === undefined ? 250 * MB : 30 * MB),
+  };
+  const budget = new MemoryBudget(host, planMemory(limits(1024), SERVER), { isWholeProcess: true });
+  budget.measureStatements({ usedBytes: 40 * MB, limitBytes: 90 * MB });
+  budget.measure('range_cache', () => 70 * MB);
+  budget.measureProcesses('helpers', () => [7, undefined, 8]);
+  assert.deepEqual(Object.fromEntries(budget.usage().map(({ part, usedBytes }) => [part, usedBytes / MB])), {
+    heap: 60,
+    statements: 40,
+    range_cache: 70,
+    helpers: 60,
+    other: 80,
+  });
+});
+
+test('the heap may grow less as it approaches its share', () => {
+  assert.deepEqual(
+    [10, 100, 400, 900].map((used) => heapGrowthFor(used, 400)),
+    [undefined, 2, 1.2, 1.2],
+  );
+});
+
+test('the CPU quota is the lowest of the control group and its ancestors', () => {
+  const quotaOf = (files: Readonly<Record<string, string>>): number => cpuQuota((path) => files[path] ?? '');
+  assert.equal(quotaOf({}), Number.POSITIVE_INFINITY);
+  assert.equal(quotaOf({ '/proc/self/cgroup': '0::/\n', '/sys/fs/cgroup/cpu.max': '150000 100000\n' }), 2);
+  const nested = {
+    '/proc/self/cgroup': '0::/a/b\n',
+    '/sys/fs/cgroup/a/cpu.max': '300000 100000\n',
+    '/sys/fs/cgroup/a/b/cpu.max': 'max 100000\n',
+  };
+  assert.equal(quotaOf(nested), 3);
+  const version1 = (quota: string) => ({
+    '/proc/self/cgroup': '3:cpuset:/\n2:cpu,cpuacct:/docker/1f\n',
+    '/sys/fs/cgroup/cpu/cpu.cfs_quota_us': quota,
+    '/sys/fs/cgroup/cpu/cpu.cfs_period_us': '100000\n',
+  });
+  assert.equal(quotaOf(version1('50000\n')), 1);
+  assert.equal(quotaOf(version1('-1\n')), Number.POSITIVE_INFINITY);
+});
