@@ -62,6 +62,8 @@ export const FEATURES = {
   'validated-references': 21,
   /** On TiKV, order records are stored beside the rows (format 2), which binlog nodes and columnar nodes must know. */
   'order-records-beside-rows': 21,
+  /** The call with which OPTIMIZE TABLE has stores compact key ranges. */
+  'manual-compaction': 22,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

@@ -10,6 +10,7 @@ import {
   GARBAGE_COLLECTION,
   type GcOptions,
   type LocalStorage,
+  localCompaction,
   MemoryEngine,
   measureStoreMemory,
   openLoneStore,
@@ -90,7 +91,7 @@ async function openStorageRoles(
     recordSafePoint: (safePoint) => pd.advanceTxnSafePoint(safePoint),
   };
   const storage = opened.add(await openStorage({ host: node.host, oracle: pd, clock, timers, gc }), (it) => it.close());
-  const cluster = clusterViewOf(pd);
+  const cluster = { ...clusterViewOf(pd), compact: localCompaction(node.store) };
   return { store: node.store, storage, cluster, feed, heat, featureVersion };
 }
 

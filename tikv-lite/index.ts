@@ -166,6 +166,7 @@ export type { Store, StoreStatistics } from './raftstore/store.ts';
 export { StoreError, type StoreErrorKind } from './raftstore/store-error.ts';
 export type { OutgoingSnapshot, PeerSignal, RegionMessage, StoreTransport } from './raftstore/transport.ts';
 export { crc64 } from './raw/crc64.ts';
+export { localCompaction } from './server/compaction.ts';
 export { refuseForeignDirectory } from './server/foreign-directory.ts';
 export { type JoinOptions, joinCluster, joined, type StoreIdentity } from './server/join-cluster.ts';
 export { type LoneStore, type LoneStoreOptions, openLoneStore } from './server/lone-store.ts';

@@ -24,7 +24,7 @@ import {
   tikvClusterViewOf,
   untilServed,
 } from '../../tikv-lite/index.ts';
-import { GrpcStoreClient, openGrpcFeed } from '../../tikv-lite/server/index.ts';
+import { GrpcStoreClient, openGrpcFeed, remoteCompaction } from '../../tikv-lite/server/index.ts';
 import { openSecurity } from '../certificates/cluster-security.ts';
 import { checkExposure, type TlsStatus } from '../certificates/exposure.ts';
 import { parseAddress, pdEndpoints } from '../cluster-options.ts';
@@ -107,7 +107,7 @@ async function openStorage(env: Env, config: Config, log: Logger, opened: Opened
     storage,
     cluster: isTikv
       ? tikvClusterViewOf(pd, new TikvPdApi({ address: () => pd.leaderAddress, security, timers }))
-      : clusterViewOf(pd),
+      : { ...clusterViewOf(pd), compact: remoteCompaction({ pd, clock, security }) },
     feed,
     garbage,
     binlog,

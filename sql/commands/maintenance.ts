@@ -11,7 +11,7 @@ import { accountName } from '../privilege/account-store.ts';
 import { reloadsTls } from '../privilege/other-statements.ts';
 import { isSystemRole } from '../privilege/roles.ts';
 import type { Answer, Session } from '../session/session.ts';
-import { analyzeTable, runAnalyze } from './analyze.ts';
+import { runAnalyze } from './analyze.ts';
 import { resetBinaryLogs, rotateBinaryLog } from './binary-logs.ts';
 import type { Commands } from './command.ts';
 import { integerOf } from './dynamic-statements.ts';
@@ -19,6 +19,7 @@ import { literalValue } from './literal-value.ts';
 import { flushTables } from './locks.ts';
 import { logged } from './logged-statements.ts';
 import { MAINTENANCE_COLUMNS, qualifiedName, wrongPartitions } from './maintenance-rows.ts';
+import { optimizeTable } from './optimize-table.ts';
 import { answerRows } from './rows.ts';
 import { checksumTables, checkTable } from './table-checks.ts';
 
@@ -104,17 +105,6 @@ async function runReset(session: Session, statement: ResetStatement, answer: Ans
 }
 
 function maintenanceText(operation: string, ofPartitions: boolean): readonly (readonly [type: string, text: string])[] {
-  if (operation === 'optimize') {
-    return [
-      [
-        'note',
-        ofPartitions
-          ? 'Table does not support optimize on partitions. All partitions will be rebuilt and analyzed.'
-          : 'Table does not support optimize, doing recreate + analyze instead',
-      ],
-      ['status', 'OK'],
-    ];
-  }
   if (operation === 'repair' ? !ofPartitions : operation !== 'check') {
     return [['note', `The storage engine for the table doesn't support ${operation}`]];
   }
@@ -137,8 +127,10 @@ async function runMaintenance(session: Session, statement: TableMaintenance, ans
     else if (partitions !== undefined && wrongPartitions(session, table, partitions) !== undefined)
       for (const [type, text] of wrongPartitions(session, table, partitions) ?? [])
         rows.push([name, operation, type, text]);
+    else if (operation === 'optimize')
+      for (const [type, text] of await optimizeTable(session, table, partitions))
+        rows.push([name, operation, type, text]);
     else {
-      if (operation === 'optimize') await analyzeTable(session, table);
       const reads = operation === 'check' && isStored(session, table) && options.join() !== 'for upgrade';
       const messages = reads ? await checkTable(session, table) : maintenanceText(operation, partitions !== undefined);
       for (const [type, text] of messages) rows.push([name, operation, type, text]);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -130,6 +130,26 @@ test('stores and gateways know their place', async () => {
   assert.deepEqual((status as { labels: unknown }).labels, { zone: 'z1' });
   await left.query("SET tidb_replica_read = 'closest-replicas'");
   assert.deepEqual((await left.query('SELECT COUNT(*) FROM d.kept'))[0], [[3]]);
+});
+
+test('OPTIMIZE TABLE has the store rewrite the table', async () => {
+  const connection = await connect(0);
+  await connection.query('CREATE TABLE d.large (id INT PRIMARY KEY, v BLOB)');
+  await connection.query(
+    'INSERT INTO d.large WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 300) SELECT i, RANDOM_BYTES(1000) FROM n',
+  );
+  const [store] = cluster.stores;
+  const tables = async (): Promise<string[]> =>
+    (await readdir(join(directory, store?.name ?? '', 'kv'))).filter((name) => name.endsWith('.ldb'));
+  const before = await tables();
+  const [rows] = await connection.query('OPTIMIZE TABLE d.large');
+  assert.deepEqual(
+    (rows as string[][]).map((row) => row[2]),
+    ['note', 'status'],
+  );
+  assert.deepEqual((await connection.query('SHOW WARNINGS'))[0], []);
+  assert.ok((await tables()).some((name) => !before.includes(name)));
+  assert.deepEqual((await connection.query('SELECT COUNT(v) FROM d.large'))[0], [[300]]);
 });
 
 test('every role answers on its status port', async () => {

@@ -92,6 +92,14 @@ test('a table can be split at a value where a region already begins', async () =
   ]);
 });
 
+test('OPTIMIZE TABLE warns that it does not compact', async () => {
+  await client.query('OPTIMIZE TABLE parts');
+  assert.match(
+    JSON.stringify(await rowsOf(client, 'SHOW WARNINGS')),
+    /1235.*on TiKV.*only the statistics were updated/,
+  );
+});
+
 test('the sizes of regions are NULL, because this PD has no HTTP API', async () => {
   const sql = 'SELECT DISTINCT APPROXIMATE_SIZE, WRITTEN_BYTES FROM information_schema.TIKV_REGION_STATUS';
   assert.deepEqual(await rowsOf(client, sql), [{ APPROXIMATE_SIZE: null, WRITTEN_BYTES: null }]);

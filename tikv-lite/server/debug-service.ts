@@ -1,13 +1,14 @@
 /**
  * The gRPC debug service (debugpb). Through it, a store reports its cluster id and the highest ids and timestamps that
  * it has seen, even if the rest of the cluster is down. That information is enough to rebuild a lost PD.
- * The service also starts consistency checks.
+ * The service also starts consistency checks and manual compactions.
  */
 
 import { recoverWith, type Timers, within } from '../../base/index.ts';
 import { debugpb, type GrpcServer, kvrpcpb } from '../../base/rpc/index.ts';
 import type { PdClient } from '../../pd/index.ts';
 import { serveRegionCheck } from './check-region.ts';
+import { serveCompaction } from './remote-compaction.ts';
 import type { StoreNode } from './store-node.ts';
 
 export interface DebugServiceOptions {
@@ -25,6 +26,7 @@ export function addDebugService(server: GrpcServer, { node, pd, address, timers 
   const { store, host } = node;
   server.add(debugpb.DebugDefinition, {
     checkRegionConsistency: (request) => serveRegionCheck(store, request),
+    compactKeys: (request) => serveCompaction(store, request),
     getClusterInfo: () => ({ clusterId: BigInt(store.clusterId) }),
     getStoreInfo: async () => {
       const answered = pd.isBootstrapped().catch(recoverWith(() => false));

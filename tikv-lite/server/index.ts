@@ -9,5 +9,6 @@ export { GrpcLeaderCheckClient } from './grpc-leader-checks.ts';
 export { GrpcStoreClient } from './grpc-store-client.ts';
 export { GrpcStoreTransport } from './grpc-transport.ts';
 export { type RaftReceiver, raftHandlers } from './raft-handlers.ts';
+export { remoteCompaction } from './remote-compaction.ts';
 export type { StoreConnections } from './store-addresses.ts';
 export { addTikvService, INTERNAL_METHODS, type NetworkedStore, type TikvServiceOptions } from './tikv-service.ts';

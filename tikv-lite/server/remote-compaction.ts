@@ -1,0 +1,84 @@
+/** Both sides of the debug service's call that compacts key ranges on a store. */
+
+import { DiskError, type Key, type KeyRange, keyFromBytes, keyToBytes, type StoreId } from '../../base/index.ts';
+import { debugpb, RpcError, rpcErrorOf } from '../../base/rpc/index.ts';
+import type { PdClient } from '../../pd/index.ts';
+import { type ClusterView, type CompactionFailure, clusterViewOf } from '../client/cluster-view.ts';
+import { compactKeys } from '../raftstore/compact-keys.ts';
+import type { Store } from '../raftstore/store.ts';
+import { runCompaction } from './compaction.ts';
+import { channelToStore, type StoreConnections } from './store-addresses.ts';
+
+/** A step may have to wait for those of other statements. */
+const STEP_TIMEOUT_MS = 600_000;
+
+type Connections = Pick<StoreConnections, 'clock' | 'security'> & { readonly pd: PdClient };
+
+/** An empty key stands for none. */
+function optionalKey(bytes: Uint8Array): Key | undefined {
+  return bytes.length === 0 ? undefined : keyFromBytes(bytes);
+}
+
+/** Runs one step. Rejects with RpcError. */
+export async function serveCompaction(
+  { engine }: Store,
+  request: debugpb.CompactKeysRequest,
+): Promise<debugpb.CompactKeysResponse> {
+  const ranges = request.ranges.map(({ startKey, endKey }) => ({
+    start: keyFromBytes(startKey),
+    end: optionalKey(endKey),
+  }));
+  try {
+    const next = await compactKeys(engine, ranges, keyFromBytes(request.cursor));
+    return { cursor: next === undefined ? new Uint8Array() : keyToBytes(next) };
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+    throw new RpcError('failed-precondition', error.message);
+  }
+}
+
+async function compactOnStore(
+  connections: Connections,
+  storeId: StoreId,
+  ranges: readonly KeyRange[],
+  checkInterrupted: () => void,
+): Promise<readonly CompactionFailure[]> {
+  const store = await connections.pd.getStore(storeId);
+  if (store === undefined) return [{ storeId, reason: 'PD does not know the store' }];
+  const sent = ranges.map(({ start, end }) => ({
+    startKey: keyToBytes(start),
+    endKey: keyToBytes(end ?? ('' as Key)),
+  }));
+  const channel = channelToStore(connections, store);
+  const step = async (cursor: Key): Promise<Key | undefined> => {
+    const response = await channel
+      .client(debugpb.DebugDefinition)
+      .compactKeys({ ranges: sent, cursor: keyToBytes(cursor) }, { timeoutMs: STEP_TIMEOUT_MS })
+      .catch((error: unknown) => Promise.reject(rpcErrorOf(error)));
+    return optionalKey(response.cursor);
+  };
+  try {
+    await runCompaction(step, checkInterrupted);
+    return [];
+  } catch (error) {
+    if (!(error instanceof RpcError)) throw error;
+    return [{ storeId, reason: error.message }];
+  } finally {
+    channel.close();
+  }
+}
+
+/** Returns `ClusterView.compact` for a cluster. The stores work at the same time. */
+export function remoteCompaction(connections: Connections): NonNullable<ClusterView['compact']> {
+  const cluster = clusterViewOf(connections.pd);
+  return async (ranges, checkInterrupted) => {
+    const storeIds = new Set<StoreId>();
+    for (const range of ranges) {
+      checkInterrupted();
+      for (const { region } of await cluster.regions(range))
+        for (const { storeId } of region.peers) storeIds.add(storeId);
+    }
+    const compactions = [...storeIds].map((storeId) => compactOnStore(connections, storeId, ranges, checkInterrupted));
+    return (await Promise.all(compactions)).flat();
+  };
+}
