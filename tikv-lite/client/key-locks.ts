@@ -5,14 +5,14 @@
 
 import { chain, isPromise, type Key, NO_TS, nextKey, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import type { Done, PessimisticLockReply, RegionService } from '../txn/region-service.ts';
-import type { ClientContext } from './client-context.ts';
+import { type ClientContext, newBackOff } from './client-context.ts';
 import { isRetryable, keyFailure, keyOf, mayHaveRun, regionFailure } from './failures.ts';
 import { ageMsOf, type HeartBeatSender, MANAGED_TTL_MS, type TransactionStart } from './heart-beats.ts';
 import { lockBatchAt } from './lock-batch.ts';
 import type { LockWaiter, Patience } from './lock-waiter.ts';
 import type { Membuffer } from './membuffer.ts';
 import type { RangeLocks } from './range-locks.ts';
-import { groupByRegion, inParallel, PARALLEL_REGIONS, type RegionGroup } from './region-groups.ts';
+import { forEachRegion } from './region-groups.ts';
 import { releaseLocks } from './release-locks.ts';
 import { type LockAhead, type LockOptions, type LockResult, type Reader, TransactionError } from './storage.ts';
 import { TentativeLocks } from './tentative-locks.ts';
@@ -177,6 +177,21 @@ export class KeyLocks {
     locking: Locking,
     mayHold: Set<Key>,
   ): Promise<Key | undefined> {
+    try {
+      return await this.#lockAllOrNone(region, keys, locking, mayHold);
+    } catch (error) {
+      if (!isRetryable(error)) throw regionFailure(error);
+      return keys[0];
+    }
+  }
+
+  /** Like `#lockRun`, but throws the errors of the region and of the store. */
+  async #lockAllOrNone(
+    region: RegionService,
+    keys: readonly Key[],
+    locking: Locking,
+    mayHold: Set<Key>,
+  ): Promise<Key | undefined> {
     const { forUpdateTs, shouldNotExist = false } = locking.options;
     const [first] = keys as [Key];
     let reply: Done;
@@ -191,9 +206,8 @@ export class KeyLocks {
         shouldNotExist,
       });
     } catch (error) {
-      if (!isRetryable(error)) throw regionFailure(error);
-      if (mayHaveRun(error)) for (const key of keys) mayHold.add(key);
-      return first;
+      if (isRetryable(error) && mayHaveRun(error)) for (const key of keys) mayHold.add(key);
+      throw error;
     }
     if (reply.kind === 'failed') return keys.find((key) => key === keyOf(reply.error)) ?? first;
     if (this.#owner.isFinished()) return this.#dropLateLocks(keys);
@@ -490,19 +504,30 @@ export class KeyLocks {
 
   /**
    * TiKV has no write intents, so pessimistic locks show the keys to locking reads (`tikv-locks/`). The commit does not
-   * need these locks, so a request that fails is not repeated.
+   * need these locks, so it does not wait for one that another transaction holds.
    */
   async lockWrites(keys: readonly Key[]): Promise<void> {
     const options = { forUpdateTs: this.#forUpdateTs, waitTimeoutMs: 0 };
     const locking: Locking = { keys, options, patience: this.#waiter.patience(0), locked: [], values: new Map() };
     const mayHold = new Set<Key>();
-    const groups = await this.#waiter.until(groupByRegion(this.#context.router, keys));
-    const lock = async ([region, group]: RegionGroup): Promise<void> =>
-      void (await this.#lockRun(region, group, locking, mayHold));
-    // The first lock chooses the primary key, which the others must name.
-    while (this.#primary === undefined && groups.length > 0) await lock(groups.pop()!);
-    await inParallel(groups, PARALLEL_REGIONS, lock);
-    if (mayHold.size > 0) await this.#releaseInBackground([...mayHold]);
+    const backOff = newBackOff(this.#context);
+    const lock = (part: readonly Key[]): ValueOrPromise<void> =>
+      this.#waiter.until(
+        forEachRegion(this.#context, part, backOff, (region, group) =>
+          this.#lockAllOrNone(region, group, locking, mayHold),
+        ),
+      );
+    try {
+      let from = 0;
+      // The first lock chooses the primary key, which the others must name.
+      while (this.#primary === undefined && from < keys.length) await lock([keys[from++]!]);
+      await lock(keys.slice(from));
+    } catch (error) {
+      throw regionFailure(error);
+    } finally {
+      for (const key of locking.locked) mayHold.delete(key);
+      if (mayHold.size > 0) await this.#releaseInBackground([...mayHold]);
+    }
   }
 
   /**

@@ -2,7 +2,17 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Key, keyOf, MAX_TS, NO_TS, prefixRange, type RegionId, type Ts } from '../../../base/index.ts';
+import {
+  type Key,
+  keyOf,
+  MAX_TS,
+  NO_TS,
+  prefixRange,
+  type RegionId,
+  type TableId,
+  type Ts,
+} from '../../../base/index.ts';
+import { encodeIntHandle, recordKey, recordRange } from '../../../engine/index.ts';
 import { RegionError, StoreUnreachableError } from '../../../tikv-lite/index.ts';
 import { bytes } from './cluster.ts';
 import { Stores } from './stores.ts';
@@ -168,3 +178,23 @@ test('a lock wait on TiKV is renewed only once a second', async () => {
   });
   assert.ok(requests >= 6 && requests <= 8, `${requests} requests`);
 });
+
+for (const method of ['pessimisticLockAll', 'scanLocks'])
+  test(`a locking read waits for an uncommitted write although ${method} meets a region without a leader`, async () => {
+    const { stores, settle } = await open();
+    const { storage, wire } = stores.client(stores.pd, { isTikv: true });
+    const begin = async () =>
+      storage.begin(await stores.now(storage), { mode: 'pessimistic', maxMemoryBytes: 1 << 20 });
+    const [writer, reader] = [await begin(), await begin()];
+    let failures = 0;
+    wire.beforeCall = (called) => {
+      if (called === method && failures++ < 5) throw new RegionError('not-leader', 1 as RegionId, 'no leader yet');
+    };
+    for (const id of [1, 2]) writer.put(recordKey(7 as TableId, encodeIntHandle(id)), bytes('new'));
+    await settle(writer.ranges?.announceWrites());
+    const locks = [{ range: recordRange(7 as TableId), mode: 'shared' as const }];
+    await assert.rejects(settle(reader.ranges?.lock(locks, { readTs: reader.startTs, waitTimeoutMs: 500 })), {
+      kind: 'lock-wait-timeout',
+    });
+    assert.ok(failures > 5);
+  });

@@ -9,8 +9,9 @@ import { type Key, type KeyRange, MAX_TS, nextKey, reportIfBug, type Ts } from '
 import { clip, endOf, rangeContains } from '../../kv/key-tree.ts';
 import type { LockInfo } from '../../mvcc/lock.ts';
 import type { RangeLock } from '../../mvcc/range-lock.ts';
-import type { ClientContext } from '../client-context.ts';
-import { isRetryable, keyFailure, regionFailure } from '../failures.ts';
+import { RegionError } from '../../raftstore/region-kv.ts';
+import { type ClientContext, newBackOff } from '../client-context.ts';
+import { isRetryable, keyFailure, regionFailure, waitAfter } from '../failures.ts';
 import type { LockWaiter, Patience } from '../lock-waiter.ts';
 import { isOrderRecord } from '../order-records.ts';
 import { isReadersLock, probeRequest } from './lock-probe.ts';
@@ -19,7 +20,7 @@ const PAGE_LOCKS = 256;
 /** The search ends after this many full pages. */
 const MAX_FULL_PAGES = 4;
 /** TiKV refuses ScanLock while a one-phase commit is under way in the range, which in a busy range may be always. */
-const MAX_ATTEMPTS = 3;
+const MAX_REFUSALS = 3;
 
 interface LockPage {
   readonly locks: readonly LockInfo[];
@@ -88,10 +89,11 @@ export class RangeWaits {
     return lock.startTs !== this.#startTs && !isReadersLock(lock) && !isOrderRecord(lock.key);
   }
 
-  /** Returns undefined if the region does not serve the request at the moment. */
+  /** Returns undefined if the store keeps refusing the request as busy. */
   async #scan(range: KeyRange): Promise<LockPage | undefined> {
     const { router } = this.#context;
-    for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+    const backOff = newBackOff(this.#context);
+    for (let refusals = 0; refusals < MAX_REFUSALS; ) {
       const region = await router.locate(range.start);
       const part = clip(range, region.range);
       try {
@@ -101,6 +103,8 @@ export class RangeWaits {
       } catch (error) {
         if (!isRetryable(error)) throw regionFailure(error);
         router.failed(region, error);
+        if (error instanceof RegionError && error.kind === 'server-is-busy') refusals++;
+        else await waitAfter(error, backOff);
       }
     }
     return undefined;
