@@ -166,7 +166,7 @@ export class LockTable implements LockView {
     const consider = (key: Key, lock: Lock): void => {
       if (lock.startTs !== ownTs && (first === undefined || key < first.key)) first = { key, lock };
     };
-    if (!this.#guarded.areNone) for (const [key, lock] of this.#guarded.entries(range)) consider(key, lock);
+    if (!this.#guarded.areNone) for (const [key, lock] of this.#guarded.entries(range, 1)) consider(key, lock);
     for (const { keys, lock } of this.#arriving)
       for (const key of keys) if (rangeContains(range, key)) consider(key, lock);
     return first;
@@ -188,7 +188,7 @@ export class LockTable implements LockView {
       if (wants(lock)) found.push(lockInfo(key, lock));
       return found.length >= limit ? { break: true } : undefined;
     });
-    for (const [key, lock] of this.#guarded.entries(range)) if (wants(lock)) found.push(lockInfo(key, lock));
+    for (const [key, lock] of this.#guarded.entries(range, limit)) if (wants(lock)) found.push(lockInfo(key, lock));
     const end = range.end ?? ABOVE_ALL_KEYS;
     for (const [key, lock] of areWritten === true ? [] : this.#pessimistic.entries()) {
       if (key >= range.start && key < end && wants(lock)) found.push(lockInfo(key, lock));

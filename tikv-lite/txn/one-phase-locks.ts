@@ -71,10 +71,12 @@ export class OnePhaseLocks {
     return first;
   }
 
-  *entries(range: KeyRange): IterableIterator<readonly [Key, Lock]> {
+  /** Yields the first `limit` keys of each commit in the range. */
+  *entries(range: KeyRange, limit = Number.POSITIVE_INFINITY): IterableIterator<readonly [Key, Lock]> {
     for (const { lock, keys } of this.#commits.values()) {
-      const to = lowerBound(keys, endOf(range));
-      for (let i = lowerBound(keys, range.start); i < to; i++) yield [keys[i]!, lock];
+      const from = lowerBound(keys, range.start);
+      const to = Math.min(lowerBound(keys, endOf(range)), from + limit);
+      for (let i = from; i < to; i++) yield [keys[i]!, lock];
     }
   }
 

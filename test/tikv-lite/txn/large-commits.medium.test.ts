@@ -222,7 +222,7 @@ test('while the commit is partly applied, no read sees a part of it', async () =
   assert.deepEqual([text(before.get(FIRST) as Uint8Array), text(before.get(LAST) as Uint8Array)], [OLD, OLD]);
   const now = storage.snapshot(await storage.currentTs());
   const reads = [now.get(LAST), storage.getLatest(LAST), storage.getLatest(KEYS.at(-2)!)];
-  const values = await host.settle(Promise.all(reads));
+  const values = await host.settle(Promise.all(reads.map((read) => Promise.resolve(read))));
   assert.deepEqual(
     values.map((value) => text(value)),
     [NEW, NEW, NEW],
