@@ -19,6 +19,8 @@ test('a server with its child processes stays within a budget of 512 MiB on a la
 
   let peak = new Map<string, number>();
   const total = (parts: ReadonlyMap<string, number>): number => [...parts.values()].reduce((a, b) => a + b, 0);
+  /** An idle helper may have ended by the time of the peak. */
+  const everUsed = new Set<string>();
   let isDone = false;
   const observed = (async () => {
     while (!isDone) {
@@ -27,6 +29,7 @@ test('a server with its child processes stays within a budget of 512 MiB on a la
       );
       const parts = new Map(rows as unknown as [string, number][]);
       if (total(parts) > total(peak)) peak = parts;
+      for (const [name, bytes] of parts) if (bytes > 0) everUsed.add(name);
       await observer.query('DO SLEEP(0.2)');
     }
   })();
@@ -57,5 +60,5 @@ test('a server with its child processes stays within a budget of 512 MiB on a la
   t.diagnostic(summary);
   assert.ok(total(peak) < BUDGET_BYTES, summary);
   if (process.platform === 'linux')
-    for (const part of ['helpers', 'columnar']) assert.ok(Number(peak.get(`memory/shoal/${part}`)) > 0, summary);
+    for (const part of ['helpers', 'columnar']) assert.ok(everUsed.has(`memory/shoal/${part}`), part);
 });
