@@ -52,6 +52,7 @@ const impure = [
 const NOT_SHIPPED = ['fast-check', 'node-sql-parser', 'protobufjs', 'rolldown', 'ts-proto', 'typescript'];
 const notShipped = ['test/', 'bench/'];
 const MAX_LINES = 1000;
+/** The main README and the one with the benchmark results are exempt. */
 const MAX_README_WORDS = 1500;
 const problems = [];
 
@@ -139,7 +140,12 @@ problems.push(...layerProblems(imports));
 
 for (const page of sourceFiles(root, '.md')) {
   const words = readFileSync(page, 'utf8').trim().split(/\s+/).length;
-  if (page.endsWith('README.md') && dirname(page) !== root && words > MAX_README_WORDS) {
+  if (
+    page.endsWith('README.md') &&
+    dirname(page) !== root &&
+    dirname(page) !== join(root, 'bench') &&
+    words > MAX_README_WORDS
+  ) {
     problems.push(`${repositoryPath(page)}: ${words} words; a folder's README has at most ${MAX_README_WORDS}`);
   }
   for (const [, target] of readFileSync(page, 'utf8').matchAll(/\]\((?!\w+:|#)([^)#\s]+)/g)) {
