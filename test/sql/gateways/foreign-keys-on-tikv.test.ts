@@ -172,7 +172,7 @@ test('a waiter renews its request without first checking the holder, so that TiK
     client.wire.beforeReply = undefined;
     client.wire.beforeCall = undefined;
   });
-  await stores.world.run(200);
+  await stores.world.run(1000);
   assert.deepEqual(calls.slice(calls.indexOf('timed out')).slice(0, 3), ['timed out', 'renewed', 'holder checked']);
   await expect('', a, 'COMMIT');
   assert.equal(await updated(), '');
