@@ -154,6 +154,7 @@ export const MORE = [
   { ...isolation('random-mysql', 'random', '--on', 'mysql', '--count', '1000', '--jobs', '2'), installs: true },
   { ...isolation('random-cluster', 'random', '--on', 'cluster', '--count', '300', '--jobs', '3'), alone: true },
   { name: 'package-full', command: npmRun('test:package', '--full'), minutes: 20, installs: true },
+  { name: 'chaos-large', command: npmRun('test:chaos', '--large', '--rounds', '100'), minutes: 20 },
   { name: 'full-disk', command: npmRun('test:full-disk'), minutes: 10 },
   {
     name: 'fuzz-columns',

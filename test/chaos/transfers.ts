@@ -84,7 +84,7 @@ export function runAlters(url: string, random: SeededRandom): Promise<void> {
   });
 }
 
-async function untilCrash(url: string, work: (connection: Connection) => Promise<never>): Promise<void> {
+export async function untilCrash(url: string, work: (connection: Connection) => Promise<never>): Promise<void> {
   let connection: Connection | undefined;
   try {
     connection = await createConnection({ uri: url });
