@@ -48,7 +48,7 @@ async function copyTables(migration: Migration, snapshot: Snapshot): Promise<rea
   };
   const changed = await progress.during(status, () => readTables(migration, snapshot, copy));
   servers.close(writers);
-  const kept = done.kept === 0 ? '' : `; ${done.kept} of them were already there and are now up to date`;
+  const kept = done.kept === 0 ? '' : `; ${done.kept} of the tables were already there and are now up to date`;
   progress.line(
     `Copied ${counted(done.rows, 'row')} of ${counted(done.tables, 'table')} in ${seconds().toFixed(1)} s${kept}`,
   );
