@@ -15,7 +15,7 @@ export {
   writeBinary,
   writeUtf8,
 } from './codec/bytes.ts';
-export { keyFromBytes, keyOf, keyToBytes, nextKey, prefixNextKey, prefixRange, scratchKeyBytes } from './codec/key.ts';
+export { keyFromBytes, keyOf, keyToBytes, nextKey, prefixNextKey, prefixRange } from './codec/key.ts';
 export {
   type Decoded,
   decodeBytes,

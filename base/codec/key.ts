@@ -13,18 +13,6 @@ export function keyToBytes(key: Key): Buffer {
   return bytes;
 }
 
-const LONGEST_LENT_KEY = 128;
-/** Reusable buffers, indexed by their length. */
-const lent = new Array<Buffer | undefined>(LONGEST_LENT_KEY + 1).fill(undefined);
-
-/** Like `keyToBytes`, but returns a shared buffer that the next call overwrites. The caller must copy it at once. */
-export function scratchKeyBytes(key: Key): Buffer {
-  if (key.length > LONGEST_LENT_KEY) return keyToBytes(key);
-  const bytes = (lent[key.length] ??= Buffer.allocUnsafeSlow(key.length));
-  writeBinary(bytes, 0, key);
-  return bytes;
-}
-
 /** Converts text to a key. Only for ASCII constants and tests. */
 export function keyOf(text: string): Key {
   return keyFromBytes(Buffer.from(text, 'utf8'));

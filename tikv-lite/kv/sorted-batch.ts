@@ -12,8 +12,6 @@ import {
   bufferOver,
   type Key,
   type KeyRange,
-  type KvPair,
-  partitionPoint,
   readBinary,
   viewOf,
   writeBinary,
@@ -196,20 +194,6 @@ export class SortedBatch {
     return range.start <= this.lastKey && this.key < endOf(range);
   }
 
-  get(key: Key): Uint8Array | undefined {
-    const pair = this.#countBelow(key);
-    return pair < this.count && this.keyAt(pair) === key ? this.valueAt(pair) : undefined;
-  }
-
-  scan(range: KeyRange, limit: number, reverse: boolean): KvPair[] {
-    const from = this.#countBelow(range.start);
-    const to = this.#countBelow(endOf(range));
-    return Array.from({ length: Math.min(limit, to - from) }, (_, i) => {
-      const pair = reverse ? to - 1 - i : from + i;
-      return { key: this.keyAt(pair), value: this.valueAt(pair) };
-    });
-  }
-
   /** Returns the pairs as individual puts with copied values. */
   puts(): KeyOperation[] {
     const space = new RecordAllocator();
@@ -219,12 +203,6 @@ export class SortedBatch {
       value.set(view);
       return { kind: 'put', key: this.keyAt(pair), value };
     });
-  }
-
-  #countBelow(key: Key): number {
-    if (key <= this.key) return 0;
-    if (key > this.lastKey) return this.count;
-    return partitionPoint(0, this.count, (at) => this.keyAt(at) < key);
   }
 }
 
