@@ -12,7 +12,6 @@ import {
   parseScenarios,
   type Scenario,
   type ScenarioFile,
-  type Step,
   SYSTEMS,
   withoutMessage,
 } from './scenario-file.ts';
@@ -65,8 +64,7 @@ const MAX_OTHER_VICTIMS = 3;
 let otherVictims = 0;
 
 /** Returns whether the first difference is that a waiter was rolled back in place of the statement that closed the cycle. */
-function hasOtherVictim(steps: readonly Step[], expected: readonly string[], played: readonly Played[]): boolean {
-  const actual = resultsOf(steps, played);
+function hasOtherVictim(actual: readonly string[], expected: readonly string[], played: readonly Played[]): boolean {
   const at = actual.findIndex((got, step) => !matches(got, expected[step] ?? ''));
   const closer = played[at]?.waitedUntil;
   if (closer === undefined || !played[at]?.outcome.startsWith(DEADLOCK)) return false;
@@ -84,11 +82,11 @@ export async function differences(target: Target, { title, file, scenario, level
     steps.some((_step, until) => until > now && expected[at]?.startsWith(waitText(steps, at, until)));
   const setup = [...file.setup, ...scenario.setup];
   const played = await play(target, { setup, steps, levelOf: () => level, shouldWait });
-  if (target.system === 'tikv' && hasOtherVictim(steps, expected, played) && ++otherVictims <= MAX_OTHER_VICTIMS) {
+  const actual = resultsOf(steps, played);
+  if (target.system === 'tikv' && hasOtherVictim(actual, expected, played) && ++otherVictims <= MAX_OTHER_VICTIMS) {
     console.log(`${title}: a waiter was the deadlock victim, so the later steps are not compared`);
     return [];
   }
-  const actual = resultsOf(steps, played);
   return steps.flatMap(({ session, sql }, at) => {
     const [got = '', wanted = ''] = [actual[at], expected[at]];
     return matches(got, wanted)

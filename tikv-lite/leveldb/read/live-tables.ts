@@ -117,7 +117,7 @@ export class LiveTables {
     }
     const levels = levelsOf(manifest.tables).map((level) => level.map(({ name }) => this.#open.get(name)!));
     const listed = new Set(levels.flat());
-    const used = new Set([...this.#versions].flatMap((version) => version.levels.flat()));
+    const used = this.#usedTables();
     const inputs = [...this.#current.levels.flat(), ...[...this.#open.values()].filter((table) => !used.has(table))];
     for (const table of inputs) if (!listed.has(table)) await table.verify();
     await this.#divideMemory([...listed]);
@@ -167,8 +167,12 @@ export class LiveTables {
     return version;
   }
 
+  #usedTables(): ReadonlySet<Table> {
+    return new Set([...this.#versions].flatMap((version) => version.levels.flat()));
+  }
+
   async #closeUnused(): Promise<void> {
-    const used = new Set([...this.#versions].flatMap((version) => version.levels.flat()));
+    const used = this.#usedTables();
     for (const table of [...this.#open.values()]) {
       if (used.has(table)) continue;
       this.#open.delete(table.name);

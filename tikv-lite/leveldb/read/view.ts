@@ -81,9 +81,9 @@ export class View {
 
   /** Like `get` for each key, but reads blocks in the thread pool. The caller must hold the version meanwhile. */
   fetch(keys: readonly Key[], values: (Uint8Array | undefined)[]): ValueOrPromise<(Uint8Array | undefined)[]> {
-    for (; values.length < keys.length; ) {
+    while (values.length < keys.length) {
       const found = this.#lookUp(keys[values.length]!);
-      if (found instanceof CacheMiss) return this.#fetchRest(keys, values);
+      if (found instanceof CacheMiss) return this.#fetchRest(keys, values, found);
       values.push(found);
     }
     return values;
@@ -140,9 +140,14 @@ export class View {
     return entry === NO_ENTRY ? this.#lookUpFrom(level + 1, key, place) : valueAt(slab, entry);
   }
 
-  async #fetchRest(keys: readonly Key[], values: (Uint8Array | undefined)[]): Promise<(Uint8Array | undefined)[]> {
-    for (const key of keys.slice(values.length)) {
-      let found = this.#lookUp(key);
+  /** `miss` is the result for the first key that has no value yet. */
+  async #fetchRest(
+    keys: readonly Key[],
+    values: (Uint8Array | undefined)[],
+    miss: CacheMiss,
+  ): Promise<(Uint8Array | undefined)[]> {
+    for (const [at, key] of keys.slice(values.length).entries()) {
+      let found = at === 0 ? miss : this.#lookUp(key);
       while (found instanceof CacheMiss)
         found = this.#resume(key, found, await found.table.read(found.block, found.block + 1));
       values.push(found);
