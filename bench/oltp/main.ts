@@ -13,6 +13,7 @@
 
 import { parseArgs } from 'node:util';
 import { startServer } from '../../test/support/server-process.ts';
+import { equalCaches } from './cache-size.ts';
 import { cpuMicros, peakMb, residentMb } from './cpu-time.ts';
 import { openPeer } from './peer.ts';
 import { untilAtRest } from './rest.ts';
@@ -125,9 +126,10 @@ function lineOf(script: string, shoal: Measured, peer: Measured): Line {
   return { script, ratio: shoal.transactionsPerSecond / peer.transactionsPerSecond, cpuRatio, shoal, peer };
 }
 
-function textOf({ script, ratio, shoal, peer }: Line): string {
+function textOf({ script, ratio, cpuRatio, shoal, peer }: Line): string {
   const errors = shoal.ignoredErrors > 0 ? `  ${shoal.ignoredErrors} retried errors` : '';
-  return `${script.padEnd(22)} ${ratio.toFixed(2)}×  Shoal ${describe(shoal)} MySQL ${describe(peer)}${errors}`;
+  const ratios = `CPU ${cpuRatio.toFixed(2)}×, throughput ${ratio.toFixed(2)}×`;
+  return `${script.padEnd(22)} ${ratios}  Shoal ${describe(shoal)} MySQL ${describe(peer)}${errors}`;
 }
 
 async function measureScript(
@@ -148,9 +150,10 @@ async function measureScript(
 
 /** Without `cacheMb`, both servers have their default cache sizes. */
 async function measureAll(options: Load, method: Method, cacheMb?: number): Promise<Results> {
-  const peer = await openPeer(method.peerUrl, cacheMb === undefined ? [] : [`--innodb-buffer-pool-size=${cacheMb}M`]);
+  const { environment, peerOptions } = equalCaches(cacheMb);
+  const peer = await openPeer(method.peerUrl, peerOptions);
   const startedAt = performance.now();
-  const server = await startServer({ environment: cacheMb === undefined ? {} : cacheSettings(cacheMb) });
+  const server = await startServer({ environment });
   const readyMs = performance.now() - startedAt;
   const shoal: Target = { name: 'Shoal', host: server.host, port: server.sqlPort, pid: server.child.pid };
   const idleMb = residentMb(server.child.pid ?? 0);
@@ -173,11 +176,6 @@ async function measureAll(options: Load, method: Method, cacheMb?: number): Prom
     await server.stop();
     await peer.close();
   }
-}
-
-function cacheSettings(cacheMb: number): Record<string, string> {
-  const blockMb = Math.ceil(cacheMb / 3);
-  return { SHOAL_STORE_RANGE_CACHE_MB: String(cacheMb - blockMb), SHOAL_STORE_BLOCK_CACHE_MB: String(blockMb) };
 }
 
 function printSideBySide(cached: Results, large: Results): void {

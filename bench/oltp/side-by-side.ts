@@ -2,6 +2,7 @@
 
 import { type Connection, createConnection } from 'mysql2/promise';
 import { startServer } from '../../test/support/server-process.ts';
+import { equalCaches } from './cache-size.ts';
 import { cpuMicros } from './cpu-time.ts';
 import { openPeer } from './peer.ts';
 import { untilAtRest } from './rest.ts';
@@ -14,15 +15,16 @@ export interface Cost<T> {
   readonly cpuMicros: number;
 }
 
-/** Starts both servers, and stops them after `work`. `peerOptions` apply to a MySQL that is started here. */
+/** Starts both servers, and stops them after `work`. A server that `peerUrl` names keeps its own cache size. */
 export async function withServers<T>(
   peerUrl: string | undefined,
   work: (shoal: Target, peer: Target) => Promise<T>,
-  peerOptions: readonly string[] = [],
+  cacheMb?: number,
 ): Promise<T> {
+  const { environment, peerOptions } = equalCaches(cacheMb);
   const peer = await openPeer(peerUrl, peerOptions);
   try {
-    const server = await startServer();
+    const server = await startServer({ environment });
     const shoal: Target = { name: 'Shoal', host: server.host, port: server.sqlPort, pid: server.child.pid };
     try {
       return await work(shoal, peer);

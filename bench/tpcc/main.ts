@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- tpcc [--json] [--warehouses 1] [--threads 4] [--warm-up 20000] [--rounds 3] [--transactions 10000]
- * [--peer mysql://root@host:port]`
+ * [--cache-mb 384] [--peer mysql://root@host:port]`
  *
  * Runs go-tpc's TPC-C mix without think times on Shoal and MySQL, both with durable commits and a binlog. After loading
  * and warming up, the servers take turns. A round's CPU time includes the background work that follows it, and is
@@ -13,8 +13,6 @@ import type { Target } from '../oltp/sysbench.ts';
 import { DATABASE, GoTpc } from './go-tpc.ts';
 
 const TABLES = 'customer, district, history, item, new_order, order_line, orders, stock, warehouse';
-/** About as much as Shoal's range cache and block cache together. */
-const PEER_OPTIONS = ['--innodb-buffer-pool-size=384M'];
 
 interface Round {
   readonly newOrdersPerMinute: number;
@@ -47,6 +45,7 @@ export async function runTpcc(argv: readonly string[]): Promise<number> {
       'warm-up': { type: 'string', default: '20000' },
       rounds: { type: 'string', default: '3' },
       transactions: { type: 'string', default: '10000' },
+      'cache-mb': { type: 'string', default: '384' },
       peer: { type: 'string' },
     },
   });
@@ -67,7 +66,7 @@ export async function runTpcc(argv: readonly string[]): Promise<number> {
     }
     await tpc.check(shoal);
   };
-  await withServers(flags.peer, compare, PEER_OPTIONS);
+  await withServers(flags.peer, compare, Number(flags['cache-mb']));
   const ratio = (figure: keyof Round): string =>
     median(rounds.map(({ shoal, peer }) => shoal[figure] / peer[figure])).toFixed(2);
   print(`Shoal/MySQL: CPU ${ratio('cpuMsPerNewOrder')}×, throughput ${ratio('newOrdersPerMinute')}×`);
