@@ -12,6 +12,7 @@ import { RpcError } from './rpc-error.ts';
 import type { UnaryCall } from './service.ts';
 
 const CLUSTER_HEADER = 'shoal-cluster-id';
+const PD_HEADER = 'shoal-pd';
 const STORE_HEADER = 'shoal-store-id';
 /** A refused client retries several times a second, so at most one refusal is logged in this time. */
 const LOG_INTERVAL_MS = 10_000;
@@ -20,12 +21,15 @@ const MAX_SHOWN_LENGTH = 24;
 export interface RpcIdentity {
   readonly clusterId?: bigint | undefined;
   readonly storeId?: number | undefined;
+  /** The calls are for PD, which checks the cluster id in their messages. On a node, PD shares its port with a store. */
+  readonly isPd?: boolean | undefined;
 }
 
-export function identityHeaders({ clusterId, storeId }: RpcIdentity): Readonly<Record<string, string>> {
+export function identityHeaders({ clusterId, storeId, isPd }: RpcIdentity): Readonly<Record<string, string>> {
   return {
     ...(clusterId !== undefined && { [CLUSTER_HEADER]: String(clusterId) }),
     ...(storeId !== undefined && { [STORE_HEADER]: String(storeId) }),
+    ...(isPd === true && { [PD_HEADER]: '1' }),
   };
 }
 
@@ -52,7 +56,7 @@ export class IdentityGuard {
   checkCall(call: UnaryCall, path: string): RpcError | undefined {
     const { clusterId, storeId } = this.#options.own();
     const cluster = call.header(CLUSTER_HEADER);
-    if (cluster === undefined && this.#options.isRequired?.(path) === true)
+    if (cluster === undefined && call.header(PD_HEADER) === undefined && this.#options.isRequired?.(path) === true)
       return this.#foreign(call.peer, 'one that runs an earlier version of Shoal');
     if (cluster !== undefined && clusterId !== undefined && cluster !== String(clusterId))
       return this.#foreign(call.peer, cluster.slice(0, MAX_SHOWN_LENGTH));

@@ -1,14 +1,17 @@
 /** The gRPC client of PD. Timestamps and region heartbeats use streams, and all other requests are unary calls. */
 
 import {
+  isPromise,
   type Key,
   type KeyRange,
   keyToBytes,
   type PeerId,
   type RegionId,
   recoverWith,
+  reportIfBug,
   type StoreId,
   type Ts,
+  type ValueOrPromise,
 } from '../../base/index.ts';
 import { type CallOptions, pdpb } from '../../base/rpc/index.ts';
 import type { AdminAnswer, AdminQuestion } from '../client/pd-admin.ts';
@@ -52,11 +55,13 @@ export class GrpcPdClient implements PdClient {
   readonly clusterId: bigint;
   readonly #leader: LeaderFinder;
   readonly #header: pdpb.RequestHeader;
+  readonly #ownMember: GrpcPdClientOptions['ownMember'];
   readonly #tso: TsoStream;
   readonly #heartbeats: HeartbeatStream;
   #safePoints: SafePoints;
 
-  private constructor(leader: LeaderFinder, { timers }: GrpcPdClientOptions) {
+  private constructor(leader: LeaderFinder, { timers, ownMember }: GrpcPdClientOptions) {
+    this.#ownMember = ownMember;
     this.clusterId = leader.clusterId;
     this.#leader = leader;
     this.#header = pdpb.RequestHeader.create({ clusterId: leader.clusterId, callerComponent: COMPONENT });
@@ -85,7 +90,13 @@ export class GrpcPdClient implements PdClient {
     return this.#leader.current.address;
   }
 
-  getTs(): Promise<Ts> {
+  /** Calls the PD leader directly if it is in this process. */
+  getTs(): ValueOrPromise<Ts> {
+    const ts = this.#ownMember?.driver?.getTs();
+    if (ts === undefined) return this.#tso.getTs();
+    if (!isPromise(ts)) return ts;
+    // The leader has to save a new bound first. The stream has the timeout for that wait, and follows a new leader.
+    ts.catch(reportIfBug);
     return this.#tso.getTs();
   }
 

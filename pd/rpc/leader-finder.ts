@@ -15,6 +15,7 @@ import {
 } from '../../base/rpc/index.ts';
 import { PdError } from '../protocol/messages.ts';
 import { addressOfUrl } from '../replica/member.ts';
+import type { ReplicatedPd } from '../replica/replicated-pd.ts';
 import { checkHeader, pdErrorOf } from './errors.ts';
 
 export interface LeaderFinderOptions {
@@ -24,6 +25,8 @@ export interface LeaderFinderOptions {
   readonly timers: Timers;
   /** If the cluster id is given, `connect` does not wait for a response. */
   readonly clusterId?: bigint | undefined;
+  /** The PD member in this process, if it is a node. */
+  readonly ownMember?: Pick<ReplicatedPd, 'driver' | 'members'> | undefined;
   readonly security?: RpcSecurity | undefined;
   readonly logger?: Logger | undefined;
 }
@@ -121,7 +124,7 @@ export class LeaderFinder {
 
   /** True if PD has several members, so that the leader can change. */
   get isGroup(): boolean {
-    return this.#addresses.size > 1;
+    return this.#addresses.size > 1 || (this.#options.ownMember?.members.length ?? 0) > 1;
   }
 
   /** True if no leader has been found for a while. Calls then fail immediately, and the caller may retry. */
@@ -256,7 +259,7 @@ export class LeaderFinder {
     let link = this.#links.get(address);
     if (link === undefined) {
       const { clock, security } = this.#options;
-      const channel = new GrpcChannel({ address, clock, security, isWatched: true });
+      const channel = new GrpcChannel({ address, clock, security, isWatched: true, expects: { isPd: true } });
       link = { address, channel, service: channel.client(pdpb.PDDefinition) };
       this.#links.set(address, link);
     }

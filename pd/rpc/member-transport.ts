@@ -85,7 +85,7 @@ class MemberLink {
     const { clock, security } = options;
     this.address = address;
     this.#options = options;
-    this.#channel = new GrpcChannel({ address, clock, security, isWatched: true });
+    this.#channel = new GrpcChannel({ address, clock, security, isWatched: true, expects: { isPd: true } });
   }
 
   /** True after more than one consecutive failure. */

@@ -6,7 +6,7 @@
  * locked. Where that does not hold, it throws a write conflict and the session runs it again.
  */
 
-import { chain, defined, type Key, type KeyRange, nextKey, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import { chain, type Key, type KeyRange, nextKey, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import {
   BatchTooLargeError,
   type RangeLock,
@@ -133,9 +133,8 @@ export class StatementLocks {
    * too large to be held together.
    */
   async readAhead(keys: readonly Key[]): Promise<ReadonlyMap<Key, Uint8Array> | undefined> {
-    const prefetcher = defined(this.first.reader.prefetcher, 'stores that lock ahead also prefetch');
     try {
-      return await prefetcher.keys(keys, MAX_BYTES_AHEAD);
+      return await this.first.reader.prefetcher?.keys(keys, MAX_BYTES_AHEAD);
     } catch (error) {
       if (error instanceof BatchTooLargeError) return undefined;
       throw error;

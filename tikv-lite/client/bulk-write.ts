@@ -74,7 +74,7 @@ export class IngestedBulkWrite implements BulkWrite {
     const [context, asOf] = [this.#context, this.#asOf];
     if (this.#bound !== undefined) await requireBound(context, this.#bound);
     if (!(given instanceof FixedWidthPairs)) return ingestPairs(context, { pairs: given, asOf, areDistinct });
-    if (!areDistinct && (await ingestAsOne(context, given, asOf))) return [];
+    if (!areDistinct && !context.router.isRemote && (await ingestAsOne(context, given, asOf))) return [];
     return ingestPairs(context, { pairs: given.toPairs(), asOf, areDistinct });
   }
 

@@ -68,6 +68,8 @@ export interface ClientParts {
   readonly ingests?: (() => boolean) | undefined;
   /** See `StoreClient.tellAlive`. */
   readonly tellAlive?: (() => boolean) | undefined;
+  /** See `HeartBeats.lockTtlMs`. */
+  readonly lockTtlMs?: number | undefined;
   /** See `PreparedTransactions.isSupported`. The default is true. */
   readonly keepsPreparedLocks?: (() => ValueOrPromise<boolean>) | undefined;
 }
@@ -100,7 +102,7 @@ export class ClientStorage implements Storage {
       random,
       resolver,
       background: new BackgroundWork(),
-      heartBeats: new HeartBeats(timers, parts.tellAlive),
+      heartBeats: new HeartBeats(timers, parts.tellAlive, parts.lockTtlMs),
       garbage,
       active: new ActiveReads(),
       retries: new RetryBudget(clock),

@@ -2,14 +2,16 @@
 
 import { type Clock, PeriodicTask, type Random, type Timers, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import { type PdClient, PdError } from '../../pd/index.ts';
-import type { StoreClient } from '../txn/kv-service.ts';
+import type { OwnStore, StoreClient } from '../txn/kv-service.ts';
 import { BackOff } from './back-off.ts';
 import { ChangeNotices } from './change-notices.ts';
 import { ClientStorage } from './client-storage.ts';
 import { ClusterFeatures } from './cluster-features.ts';
 import { ClusterOracle } from './cluster-oracle.ts';
 import type { GcOptions } from './garbage-collector.ts';
+import { NODE_TTL_MS } from './heart-beats.ts';
 import { NearStores } from './near-stores.ts';
+import { NodeStores } from './node-stores.ts';
 import { OutageCauses } from './outage-causes.ts';
 import { ReaderBarrier } from './reader-barrier.ts';
 import { RegionCache } from './region-cache.ts';
@@ -20,6 +22,8 @@ import { TikvStores } from './tikv-stores.ts';
 export interface ClusterStorageOptions {
   readonly pd: PdClient;
   readonly stores: StoreClient;
+  /** The store in this process, if it is a node. */
+  readonly ownStore?: OwnStore | undefined;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
@@ -63,6 +67,7 @@ export function openClusterStorage(options: ClusterStorageOptions): ClusterStora
 export class ClusterStorage extends ClientStorage {
   readonly regions: RegionCache;
   readonly notices: ChangeNotices;
+  readonly #node: NodeStores | undefined;
   readonly #causes: OutageCauses;
   readonly #pd: PdClient;
   readonly #clock: Clock;
@@ -80,7 +85,8 @@ export class ClusterStorage extends ClientStorage {
     const { pd, clock, timers, random, gc, safePointTimes = SAFE_POINT_TIMES } = options;
     const near = options.zone === undefined ? undefined : new NearStores(pd, timers, options.zone);
     const causes = new OutageCauses(clock, options.stores);
-    const stores = options.isTikv === true ? new TikvStores(options.stores) : options.stores;
+    const node = options.ownStore && new NodeStores({ ...options, own: options.ownStore });
+    const stores = options.isTikv === true ? new TikvStores(options.stores) : (node ?? options.stores);
     const regions = new RegionCache({ ...options, stores, causes, isNear: (storeId) => near?.has(storeId) === true });
     const oracle = new ClusterOracle(pd, timers, random, causes);
     const garbage = new SafePointLease(clock);
@@ -103,6 +109,7 @@ export class ClusterStorage extends ClientStorage {
       gc,
       authority,
       garbage,
+      lockTtlMs: node && NODE_TTL_MS,
       tellAlive: () => options.stores.tellAlive?.() === true,
       hasRangeLocks: () => features.has('range-locks'),
       scansRanges: () => features.has('multi-range-scans'),
@@ -112,6 +119,7 @@ export class ClusterStorage extends ClientStorage {
     });
     this.regions = regions;
     this.notices = new ChangeNotices(pd, timers);
+    this.#node = node;
     this.#causes = causes;
     this.#near = near;
     this.features = features;
@@ -153,6 +161,11 @@ export class ClusterStorage extends ClientStorage {
     }
   }
 
+  /** On a node, the numbers of requests to its own store and to the others. */
+  get nodeCalls(): Readonly<NodeStores['calls']> | undefined {
+    return this.#node?.calls;
+  }
+
   outageCause(): string | undefined {
     return this.#causes.current;
   }
@@ -161,6 +174,7 @@ export class ClusterStorage extends ClientStorage {
     this.#polls.close();
     this.#near?.close();
     await Promise.all([this.#barrier?.close(), this.notices.close(), super.close()]);
+    await this.#node?.close();
   }
 
   /**

@@ -17,10 +17,15 @@ import { forEachRegion } from './region-groups.ts';
 
 /** The TTL of such locks without a heartbeat (TiDB's managed lock TTL). */
 export const MANAGED_TTL_MS = 20_000;
+/**
+ * The TTL on a node. Its client dies together with the store that would notice that, so only the TTL ends its locks. A
+ * store waits just as long for a silent client.
+ */
+export const NODE_TTL_MS = 6000;
 /** The keep-alive interval. Stores release the locks of a client that has been silent for several seconds. */
 const TELL_MS = 1000;
-/** Heartbeats are sent every half TTL, so one late heartbeat does no harm. */
-const TICKS_PER_BEAT = MANAGED_TTL_MS / 2 / TELL_MS;
+/** Heartbeats are sent every half TTL, or earlier so that this much of the TTL remains for a late one. */
+const MIN_SLACK_MS = 4000;
 
 export interface TransactionStart {
   readonly startTs: Ts;
@@ -33,6 +38,9 @@ export interface HeartBeatSender {
 }
 
 export class HeartBeats {
+  /** How long a lock lives without a heartbeat. */
+  readonly lockTtlMs: number;
+  readonly #ticksPerBeat: number;
   readonly #timers: Timers;
   readonly #members = new GcFriendlySet<HeartBeatSender>();
   readonly #tellAlive: () => boolean;
@@ -40,7 +48,9 @@ export class HeartBeats {
   #ticks = 0;
 
   /** See `StoreClient.tellAlive`. */
-  constructor(timers: Timers, tellAlive: () => boolean = () => false) {
+  constructor(timers: Timers, tellAlive: () => boolean = () => false, lockTtlMs = MANAGED_TTL_MS) {
+    this.lockTtlMs = lockTtlMs;
+    this.#ticksPerBeat = Math.min(lockTtlMs / 2, lockTtlMs - MIN_SLACK_MS) / TELL_MS;
     this.#timers = timers;
     this.#tellAlive = tellAlive;
   }
@@ -63,7 +73,7 @@ export class HeartBeats {
   #tick(): void {
     this.#timer = undefined;
     const broke = this.#tellAlive();
-    if (++this.#ticks % TICKS_PER_BEAT === 0 || broke) {
+    if (++this.#ticks % this.#ticksPerBeat === 0 || broke) {
       for (const member of this.#members) member.heartBeat().catch(reportIfBug);
     }
     if (this.#members.size > 0) this.#timer = this.#timers.after(TELL_MS, () => this.#tick());
@@ -75,7 +85,7 @@ export async function keepAlive(context: ClientContext, primary: Key, start: Tra
   const { startTs } = start;
   const backOff = newBackOff(context, MAX_CLEAN_UP_BACK_OFF_MS);
   await forEachRegion(context, [primary], backOff, (region) =>
-    region.txnHeartBeat({ primary, startTs, adviseTtlMs: ageMsOf(context, start) + MANAGED_TTL_MS }),
+    region.txnHeartBeat({ primary, startTs, adviseTtlMs: ageMsOf(context, start) + context.heartBeats.lockTtlMs }),
   );
 }
 

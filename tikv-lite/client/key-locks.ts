@@ -7,7 +7,7 @@ import { chain, isPromise, type Key, NO_TS, nextKey, type Ts, type ValueOrPromis
 import type { Done, PessimisticLockReply, RegionService } from '../txn/region-service.ts';
 import { type ClientContext, newBackOff } from './client-context.ts';
 import { isRetryable, keyFailure, keyOf, mayHaveRun, regionFailure } from './failures.ts';
-import { ageMsOf, type HeartBeatSender, MANAGED_TTL_MS, type TransactionStart } from './heart-beats.ts';
+import { ageMsOf, type HeartBeatSender, type TransactionStart } from './heart-beats.ts';
 import { lockBatchAt } from './lock-batch.ts';
 import type { LockWaiter, Patience } from './lock-waiter.ts';
 import type { Membuffer } from './membuffer.ts';
@@ -115,7 +115,7 @@ export class KeyLocks {
     };
     this.advanceTo(options.forUpdateTs);
     if (!this.#owner.isPessimistic) return this.#lockOptimistically(locking);
-    const few = this.#context.router.isRemote ? 1 : FEW_KEYS;
+    const few = keys.length > 1 && this.#context.router.prefersBatches ? 1 : FEW_KEYS;
     const done = keys.length > few && mayLockTogether(options) ? this.#lockInRuns(locking) : this.#lockFrom(locking, 0);
     const { readers } = locking;
     return readers === undefined ? done : chain(done, () => this.#joinReaders(locking, readers));
@@ -151,7 +151,7 @@ export class KeyLocks {
         const run = lockBatchAt(region.range, keys, i, (next) => next === obstacle || isSingle(next));
         if (run.length > 1) {
           const met = await this.#lockRun(region, run, locking, mayHold);
-          if (!this.#context.router.isRemote) await this.#owner.yieldPoint();
+          if (!this.#context.router.prefersBatches) await this.#owner.yieldPoint();
           if (met === undefined) i += run.length;
           else obstacle = met;
           continue;
@@ -298,7 +298,7 @@ export class KeyLocks {
   }
 
   get lockAhead(): LockAhead | undefined {
-    if (!this.#owner.isPessimistic || !this.#context.router.isRemote) return undefined;
+    if (!this.#owner.isPessimistic) return undefined;
     const hasPrimary = (): boolean => this.#primary !== undefined;
     return {
       get isReady() {
@@ -463,13 +463,13 @@ export class KeyLocks {
       returnValues: options.returnValues === true,
       lockOnlyIfExists: options.onlyIfExists === true,
       allowLockWithConflict: !skipsChanged(options),
-      isSentOnce: this.#context.router.hasShortcuts === true,
+      isSentOnce: this.#context.router.trustsHints === true,
       keepsPlace,
     };
   }
 
   #lockTtlMs(): number {
-    return MANAGED_TTL_MS + ageMsOf(this.#context, this.#owner.start);
+    return this.#context.heartBeats.lockTtlMs + ageMsOf(this.#context, this.#owner.start);
   }
 
   #leastCommitTs(): Ts {

@@ -72,6 +72,14 @@ export class RegionCache implements KnownRegions {
     this.#options = options;
   }
 
+  get prefersBatches(): boolean {
+    return this.#options.stores.areCallsLocal !== true;
+  }
+
+  get hasShortcuts(): boolean {
+    return this.#options.stores.shortcutsOf !== undefined;
+  }
+
   forReads(reads: ReadOptions): RegionRouter {
     const { stores, random } = this.#options;
     return new ReplicaRouter({ known: this, stores, random, reads });

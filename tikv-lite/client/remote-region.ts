@@ -1,10 +1,10 @@
-/** The client stub of a remote region. It forwards each call to the presumed leader. */
+/** The client stub of a region of a cluster. It forwards each call to the presumed leader, which may be on this node. */
 
-import { defined, type Key, type KeyRange, type Ts } from '../../base/index.ts';
+import { defined, isPromise, type Key, type KeyRange, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import type { PeerDescriptor, Region } from '../../pd/index.ts';
 import type { ReadTs } from '../mvcc/read.ts';
 import type { RegionArguments, RegionMethod, RegionReply, StoreClient } from '../txn/kv-service.ts';
-import type { GcCursor, RegionService } from '../txn/region-service.ts';
+import type { GcCursor, RegionService, RegionShortcuts } from '../txn/region-service.ts';
 
 const TIMEOUT_MS = 5000;
 /** The timeout for calls that process much data. */
@@ -68,14 +68,23 @@ export class RemoteRegion implements RegionService {
     this.#leader = later.find(suits) ?? this.#candidates.find(suits) ?? this.#leader;
   }
 
-  async #call<M extends RegionMethod>(
+  get shortcuts(): RegionShortcuts | undefined {
+    const { regionId, epoch } = this.region;
+    return this.#stores.shortcutsOf?.({ regionId, epoch, peer: this.#leader });
+  }
+
+  #call<M extends RegionMethod>(
     method: M,
     args: RegionArguments<M>,
     timeoutMs = TIMEOUT_MS,
-  ): Promise<RegionReply<M>> {
+  ): ValueOrPromise<RegionReply<M>> {
     const { regionId, epoch } = this.region;
     const peer = this.#leader;
-    const reply = await this.#stores.call(peer.storeId, { regionId, epoch, peer }, method, args, { timeoutMs });
+    const reply = this.#stores.call(peer.storeId, { regionId, epoch, peer }, method, args, { timeoutMs });
+    return isPromise(reply) ? reply.then((late) => this.#answered(late)) : this.#answered(reply);
+  }
+
+  #answered<T>(reply: T): T {
     this.#tried = 0;
     return reply;
   }
@@ -96,7 +105,7 @@ export class RemoteRegion implements RegionService {
     return this.#call('scan', [range, at, limit, reverse, bypass]);
   }
 
-  scanRanges(...args: RegionArguments<'scanRanges'>) {
+  async scanRanges(...args: RegionArguments<'scanRanges'>) {
     return this.#call('scanRanges', args);
   }
 
@@ -160,7 +169,7 @@ export class RemoteRegion implements RegionService {
     return this.#call('lockRanges', args, TIMEOUT_MS + Math.max(0, args[1]));
   }
 
-  checkRanges(...args: RegionArguments<'checkRanges'>) {
+  async checkRanges(...args: RegionArguments<'checkRanges'>) {
     return this.#call('checkRanges', args, LONG_TIMEOUT_MS);
   }
 
@@ -180,7 +189,7 @@ export class RemoteRegion implements RegionService {
     return this.#call('collectGarbage', [safePoint, cursor], LONG_TIMEOUT_MS);
   }
 
-  destroyRange(...args: RegionArguments<'destroyRange'>) {
+  async destroyRange(...args: RegionArguments<'destroyRange'>) {
     return this.#call('destroyRange', args, LONG_TIMEOUT_MS);
   }
 }

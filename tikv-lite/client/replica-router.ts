@@ -41,6 +41,7 @@ const MAX_FALLEN = 4096;
 
 export class ReplicaRouter implements RegionRouter {
   readonly isRemote = true;
+  readonly prefersBatches = true;
   readonly #options: ReplicaRouterOptions;
   /** For each region, a stub that is bound to the chosen replica. */
   readonly #views = new WeakMap<RegionService, RegionService>();

@@ -79,8 +79,12 @@ export class SnapshotReader implements Snapshot {
     return this;
   }
 
+  get #prefersBatches(): boolean {
+    return this.#prefetched !== undefined || this.#context.router.prefersBatches;
+  }
+
   get prefetcher(): Prefetcher | undefined {
-    if (!this.#context.router.isRemote || this.#at.ts === MAX_TS) return undefined;
+    if (!this.#prefersBatches || this.#at.ts === MAX_TS) return undefined;
     this.#prefetched ??= new PrefetchedReads({
       context: this.#context,
       at: this.#at,
@@ -108,7 +112,8 @@ export class SnapshotReader implements Snapshot {
   }
 
   batchGet(keys: readonly Key[], maxBytes = Number.POSITIVE_INFINITY): ValueOrPromise<Map<Key, Uint8Array>> {
-    if (this.#context.router.isRemote && keys.length > 1) return this.#batchGetRemotely(keys, maxBytes);
+    if (keys.length > 1 && (this.#prefersBatches || !this.#areLocal(keys)))
+      return this.#batchGetRemotely(keys, maxBytes);
     const found = new Map<Key, Uint8Array>();
     const cached = keys.length > 1 ? this.#getCached(keys) : undefined;
     if (cached !== undefined) {
@@ -124,6 +129,19 @@ export class SnapshotReader implements Snapshot {
       } else if (value !== undefined) found.set(key, value);
     }
     return pending === undefined ? found : Promise.all(pending).then(() => found);
+  }
+
+  #areLocal(keys: readonly Key[]): boolean {
+    const { router } = this.#context;
+    if (!router.isRemote) return true;
+    let range: KeyRange | undefined;
+    for (const key of keys) {
+      if (range !== undefined && rangeContains(range, key)) continue;
+      const region = router.locate(key);
+      if (isPromise(region) || region.shortcuts === undefined) return false;
+      ({ range } = region);
+    }
+    return true;
   }
 
   /** Sends one request per region, and retries the keys that were locked or whose region moved. */
@@ -180,7 +198,7 @@ export class SnapshotReader implements Snapshot {
   }
 
   scan(range: KeyRange, options: ScanOptions): Scanner {
-    return this.#context.router.isRemote
+    return this.#prefersBatches || !this.#areLocal([range.start])
       ? new RemoteScanner(this, range, options)
       : new SnapshotScanner(this, range, options);
   }
@@ -230,11 +248,15 @@ export class SnapshotReader implements Snapshot {
     return this.#settle(locate, attempt, first);
   }
 
-  /** Reads one page of `range` from a single region, with the remaining range. A prefetched page may exceed `limit`. */
+  /** Returns the first page of `range` if it was prefetched, whatever its size. */
+  prefetchedPage(range: KeyRange, reverse: boolean): ScanPage | undefined {
+    this.#context.garbage.require(this.#at.ts);
+    return this.#prefetched?.page(range, reverse);
+  }
+
+  /** Reads one page of `range` from a single region, with the remaining range. */
   page(range: KeyRange, limit: number, reverse: boolean): ValueOrPromise<ScanPage> {
     this.#context.garbage.require(this.#at.ts);
-    const prefetched = this.#prefetched?.page(range, reverse);
-    if (prefetched !== undefined) return prefetched;
     const located = this.#locateEdge(range, reverse);
     if (isPromise(located)) return this.#pageSlowly(range, limit, reverse, undefined);
     let page: ValueOrPromise<ScanPage | LockedRead>;
@@ -610,7 +632,8 @@ class RemoteScanner implements Scanner {
     const wanted = this.#wanted > 0 ? this.#wanted : maxPairs;
     const size = Math.max(Math.min(wanted, Math.max(this.#pageSize, maxPairs)), this.#leastPage);
     const limit = Math.min(MAX_REMOTE_PAGE, size);
-    return Promise.resolve(this.#snapshot.page(this.#rest, limit, this.#reverse));
+    const prefetched = this.#snapshot.prefetchedPage(this.#rest, this.#reverse);
+    return Promise.resolve(prefetched ?? this.#snapshot.page(this.#rest, limit, this.#reverse));
   }
 
   #take(maxPairs: number): readonly KvPair[] {

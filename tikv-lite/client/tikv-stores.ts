@@ -68,7 +68,9 @@ export class TikvStores implements StoreClient {
     const send =
       <N extends RegionMethod>(name: N): Send<N> =>
       (values, maxReplyBytes) =>
-        this.#stores.call(storeId, context, name, values, { ...limits, maxReplyBytes }).catch(throwWithBusyWait);
+        Promise.resolve(this.#stores.call(storeId, context, name, values, { ...limits, maxReplyBytes })).catch(
+          throwWithBusyWait,
+        );
     let reply: Promise<unknown>;
     if (method === 'scan') reply = this.#scan(send('scan'), args as RegionArguments<'scan'>);
     else if (method === 'batchGet') reply = this.#batchGet(send('batchGet'), args as RegionArguments<'batchGet'>);

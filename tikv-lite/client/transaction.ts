@@ -77,6 +77,8 @@ export class ClientTransaction implements Transaction {
   readonly #writesNewKeys: boolean;
   #behind: readonly Transaction[];
   #keyLocks: KeyLocks | undefined;
+  /** Once set, it stays so, because a statement that has locked ahead relies on it. */
+  #locksAhead = false;
   #isFinished = false;
   #hasUnlockedInserts = false;
   #sharesKeys = false;
@@ -267,7 +269,8 @@ export class ClientTransaction implements Transaction {
   }
 
   get lockAhead(): LockAhead | undefined {
-    return this.#context.router.isRemote ? this.#openKeyLocks().lockAhead : undefined;
+    this.#locksAhead ||= this.#context.router.prefersBatches;
+    return this.#locksAhead ? this.#openKeyLocks().lockAhead : undefined;
   }
 
   holdsLock(key: Key): boolean {

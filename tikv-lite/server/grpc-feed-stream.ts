@@ -24,18 +24,21 @@ import type { PushedTransaction } from '../txn/pushed-transactions.ts';
 import { NO_BYTES } from './convert/basics.ts';
 import { changeFromProto, errorFromProto, eventsFromEntries, transactionFromProto } from './convert/feed-events.ts';
 import { addressOfStore, channelToStore, type StoreConnections } from './store-addresses.ts';
+import type { StoreNode } from './store-node.ts';
 
 export interface GrpcFeedOptions extends StoreConnections {
   readonly pd: Pick<PdClient, 'getStore' | 'scanRegions' | 'getGcState' | 'clusterId'>;
   /** The storage of the same cluster. */
   readonly storage: Pick<ClusterStorage, 'settleLocks' | 'isTikv'>;
+  /** The store in this process, which is called directly. */
+  readonly ownStore?: Pick<StoreNode, 'storeId' | 'feeds'> | undefined;
 }
 
 /** The change feed of a cluster, with a connection to each store for each subscription. */
 export function openGrpcFeed(options: GrpcFeedOptions): ChangeFeed {
-  const { pd, timers, storage, logger } = options;
+  const { pd, timers, storage, logger, ownStore } = options;
   const connect = (storeId: StoreId, follower: FeedSubscriber): FeedStream =>
-    new GrpcFeedStream(options, storeId, follower);
+    storeId === ownStore?.storeId ? ownStore.feeds.connect(follower) : new GrpcFeedStream(options, storeId, follower);
   return feedOfCluster({
     pd,
     timers,

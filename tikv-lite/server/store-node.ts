@@ -41,7 +41,7 @@ import { StoreError } from '../raftstore/store-error.ts';
 import { noTransport, type StoreTransport } from '../raftstore/transport.ts';
 import type { DeadlockClient } from '../txn/deadlock-service.ts';
 import { GcWorker } from '../txn/gc-worker.ts';
-import type { KvService } from '../txn/kv-service.ts';
+import type { KvService, OwnStore } from '../txn/kv-service.ts';
 import type { LeaderCheckClient } from '../txn/leader-check.ts';
 import type { LockTable } from '../txn/lock-table.ts';
 import { type ClusterDeadlocks, RegionHost } from '../txn/region-host.ts';
@@ -116,6 +116,8 @@ export interface StoreNode {
   readonly store: Store;
   readonly host: RegionHost;
   readonly kv: KvService;
+  /** The service for a gateway in the same process. */
+  readonly own: OwnStore;
   readonly worker: PdWorker;
   readonly features: StoreFeatures;
   /** The safe timestamps of its replicas, for stale reads. */
@@ -208,6 +210,7 @@ async function assemble(env: Env, options: StoreNodeOptions, bootstrap: Bootstra
     store,
     host,
     kv,
+    own: service,
     safe,
     feeds,
     servedFeeds,
@@ -318,6 +321,7 @@ interface NodeParts {
   readonly store: Store;
   readonly host: RegionHost;
   readonly kv: KvService;
+  readonly own: OwnStore;
   readonly worker: PdWorker;
   readonly features: StoreFeatures;
   readonly checker: SplitChecker;
@@ -335,6 +339,7 @@ class OpenStoreNode implements StoreNode {
   readonly store: Store;
   readonly host: RegionHost;
   readonly kv: KvService;
+  readonly own: OwnStore;
   readonly worker: PdWorker;
   readonly safe: SafeTimestamps;
   readonly feeds: RegionFeeds;
@@ -362,6 +367,7 @@ class OpenStoreNode implements StoreNode {
     this.store = store;
     this.host = host;
     this.kv = kv;
+    this.own = parts.own;
     this.worker = worker;
     this.features = parts.features;
     this.registered = registered;

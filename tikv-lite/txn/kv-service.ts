@@ -3,11 +3,11 @@
  * command of tikvpb.Tikv; the simulator delivers the same call with delays and losses.
  */
 
-import type { RegionId, StoreId } from '../../base/index.ts';
+import type { RegionId, StoreId, ValueOrPromise } from '../../base/index.ts';
 import type { PeerDescriptor, RegionEpoch } from '../../pd/index.ts';
 import type { TikvDialect } from '../coprocessor/pushable.ts';
 import type { RegionKv } from '../raftstore/region-kv.ts';
-import type { RegionService } from './region-service.ts';
+import type { RegionService, RegionShortcuts } from './region-service.ts';
 
 /** Which replica of which region the caller believes it talks to (kvrpcpb's Context). */
 export interface RequestContext {
@@ -42,6 +42,19 @@ export interface KvService {
   lead(context: RequestContext): Promise<RegionKv>;
 }
 
+/** The service of a store, as a client in the same process sees it. */
+export interface OwnStore {
+  readonly storeId: StoreId;
+  /** Like `KvService.handle`, but returns the reply or throws the error directly if it need not wait. */
+  call<M extends RegionMethod>(
+    context: RequestContext,
+    method: M,
+    args: RegionArguments<M>,
+  ): ValueOrPromise<RegionReply<M>>;
+  /** Returns the region if the context is current and names a leader of this store that can serve without waiting. */
+  serving(context: RequestContext): RegionService | undefined;
+}
+
 export interface CallLimits {
   readonly timeoutMs?: number;
   /** For a scan or a batch get: the transport may drop a larger response, and rejects with ReplyTooLargeError then. */
@@ -59,7 +72,11 @@ export interface StoreClient {
     method: M,
     args: RegionArguments<M>,
     options?: CallLimits,
-  ): Promise<RegionReply<M>>;
+  ): ValueOrPromise<RegionReply<M>>;
+  /** Returns the shortcuts of a region that this process serves. Absent if the process has no store. */
+  shortcutsOf?(context: RequestContext): RegionShortcuts | undefined;
+  /** Whether nearly all recent calls went to the store of this process. */
+  readonly areCallsLocal?: boolean;
   /**
    * Returns whether there is a connection to the store, and starts to reconnect if there is none. It is meant for
    * stores that were unreachable. Absent if the transport cannot know before the next call.

@@ -7,14 +7,14 @@
  */
 
 import type { Key, KvPair, RegionId, StoreId } from '../../base/index.ts';
-import { NO_TS, type Ts } from '../../base/index.ts';
+import { chain, isPromise, NO_TS, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import type { Region } from '../../pd/index.ts';
 import type { IngestRequest } from '../mvcc/commands/ingest.ts';
 import type { ScanPage } from '../mvcc/read.ts';
 import { LockedRead } from '../mvcc/read.ts';
 import { RegionError, type RegionKv, type RegionReplica } from '../raftstore/region-kv.ts';
 import { withRecords } from './index-lookup.ts';
-import type { KvService, RegionArguments, RegionMethod, RegionReply, RequestContext } from './kv-service.ts';
+import type { KvService, OwnStore, RegionArguments, RegionMethod, RegionReply, RequestContext } from './kv-service.ts';
 import { refused } from './region-checks.ts';
 import type { RegionHost } from './region-host.ts';
 import type { RegionService } from './region-service.ts';
@@ -36,7 +36,7 @@ const MAX_REPORTED_REGIONS = 128;
 /** Bytes of one page of a scan; the caller asks for the rest. */
 const MAX_PAGE_BYTES = 4 << 20;
 
-export class StoreKvService implements KvService {
+export class StoreKvService implements KvService, OwnStore {
   readonly #store: ServedStore;
   readonly #host: RegionHost;
   readonly #writes: WriteQuota;
@@ -57,7 +57,37 @@ export class StoreKvService implements KvService {
     this.#writes = writes;
   }
 
+  get storeId(): StoreId {
+    return this.#store.storeId;
+  }
+
   async handle<M extends RegionMethod>(
+    context: RequestContext,
+    method: M,
+    args: RegionArguments<M>,
+  ): Promise<RegionReply<M>> {
+    return await this.call(context, method, args);
+  }
+
+  call<M extends RegionMethod>(
+    context: RequestContext,
+    method: M,
+    args: RegionArguments<M>,
+  ): ValueOrPromise<RegionReply<M>> {
+    const region = this.serving(context);
+    if (region === undefined) return this.#callSlowly(context, method, args);
+    return this.#run(this.#replica(context), region, method, args);
+  }
+
+  serving({ regionId, peer, epoch, staleRead }: RequestContext): RegionService | undefined {
+    const kv = this.#store.region(regionId);
+    if (kv?.peer.peerId !== peer.peerId || kv.epoch.version !== epoch.version || staleRead === true) return undefined;
+    const region = kv.isLeader && kv.hasLease ? this.#host.region(regionId) : undefined;
+    return region?.isStarting === false ? region : undefined;
+  }
+
+  /** Waits until the region serves, reads from a follower, or rejects with the reason why neither is possible. */
+  async #callSlowly<M extends RegionMethod>(
     context: RequestContext,
     method: M,
     args: RegionArguments<M>,
@@ -74,28 +104,45 @@ export class StoreKvService implements KvService {
     }
     const region = this.#host.region(kv.regionId);
     if (region === undefined) throw refused('not-leader', kv, 'the region is not served yet', { leader: kv.peer });
-    if (method === 'ingest') return (await this.#ingest(kv, region, args[0] as IngestRequest)) as RegionReply<M>;
-    if (method === 'scanRanges') {
-      const [request] = args as RegionArguments<'scanRanges'>;
-      return (await withRecords(this, this.#store, request, await region.scanRanges(request))) as RegionReply<M>;
-    }
-    const call = region[method] as unknown as (
-      ...values: RegionArguments<M>
-    ) => RegionReply<M> | Promise<RegionReply<M>>;
+    return await this.#run(kv, region, method, args);
+  }
+
+  #run<M extends RegionMethod>(
+    kv: RegionKv,
+    region: RegionService,
+    method: M,
+    args: RegionArguments<M>,
+  ): ValueOrPromise<RegionReply<M>> {
     try {
-      const reply =
-        method === 'prewrite' || method === 'flush'
-          ? await this.#writes.run(
-              kv.regionId,
-              sizeOfMutations((args as RegionArguments<'prewrite' | 'flush'>)[0]),
-              () => call.apply(region, args),
-            )
-          : await call.apply(region, args);
-      return pageOf(method, args, reply);
+      const reply = this.#dispatch(kv, region, method, args) as ValueOrPromise<RegionReply<M>>;
+      return isPromise(reply) ? reply.catch((error: unknown) => Promise.reject(errorForClient(kv, error))) : reply;
     } catch (error) {
-      const hasFailed = error instanceof RegionError && error.kind === 'store-failed';
-      // The outcome is unknown, as after a leader change, so the client may repeat the command on the next leader.
-      throw hasFailed && kv.region.peers.length > 1 ? refused('stale-command', kv, error.message) : error;
+      throw errorForClient(kv, error);
+    }
+  }
+
+  #dispatch(kv: RegionKv, region: RegionService, method: RegionMethod, args: unknown[]): unknown {
+    const command = region[method] as (...values: unknown[]) => unknown;
+    switch (method) {
+      case 'ingest':
+        return this.#ingest(kv, region, args[0] as IngestRequest);
+      case 'scan':
+        return chain(region.scan(...(args as RegionArguments<'scan'>)), (page) => withinPage(page, args));
+      case 'scanRanges': {
+        const [request] = args as RegionArguments<'scanRanges'>;
+        return chain(region.scanRanges(request), (reply) => withRecords(this, this.#store, request, reply));
+      }
+      case 'checkTxnStatus': {
+        const [request] = args as RegionArguments<'checkTxnStatus'>;
+        return region.checkTxnStatus({ isAbandoned: this.#host.concurrency.isAbandoned(request.lockTs), ...request });
+      }
+      case 'prewrite':
+      case 'flush': {
+        const [request] = args as RegionArguments<'prewrite' | 'flush'>;
+        return this.#writes.run(kv.regionId, sizeOfMutations(request), () => command.apply(region, args));
+      }
+      default:
+        return command.apply(region, args);
     }
   }
 
@@ -202,6 +249,12 @@ export class StoreKvService implements KvService {
     const pause = (): Promise<void> => this.#host.pause();
     return new ReplicaRegion({ kv, isHere, pause, heedsLocks: !isStale }).call(method, args);
   }
+}
+
+/** After a failure of the store the outcome is unknown, as after a leader change, so the client may try the next leader. */
+function errorForClient(kv: RegionKv, error: unknown): unknown {
+  const hasFailed = error instanceof RegionError && error.kind === 'store-failed';
+  return hasFailed && kv.region.peers.length > 1 ? refused('stale-command', kv, error.message) : error;
 }
 
 function pageOf<M extends RegionMethod>(method: M, args: RegionArguments<M>, reply: RegionReply<M>): RegionReply<M> {

@@ -47,7 +47,7 @@ export class TimestampWatch {
     while (!this.#isOver) {
       const before = this.#newest;
       // There may be no PD leader at the moment.
-      const ts = await client.getTs().catch(() => undefined);
+      const ts = await Promise.resolve(client.getTs()).catch(() => undefined);
       if (ts !== undefined) this.#note(ts, before);
       await new Promise((resolve) => timers.after(PAUSE_MS, () => resolve(undefined)));
     }

@@ -99,10 +99,10 @@ test('timestamps of one turn come in one batch and grow over restarts of the ser
       }
     }
     await restart();
-    await client.getTs().catch(() => undefined);
+    await Promise.resolve(client.getTs()).catch(() => undefined);
     let isBack = false;
     while (!isBack)
-      isBack = await client.getTs().then(
+      isBack = await Promise.resolve(client.getTs()).then(
         (ts) => ts > last,
         () => false,
       );
@@ -111,9 +111,9 @@ test('timestamps of one turn come in one batch and grow over restarts of the ser
 
 test('who asks for a timestamp while the client is closed, or after, is refused', async (context) => {
   const { client } = await serve(context);
-  const asked = [client.getTs(), client.getTs()];
+  const asked = [Promise.resolve(client.getTs()), client.getTs()];
   await client.close();
-  for (const one of [...asked, client.getTs()]) await assert.rejects(one, { name: 'PdError', kind: 'unavailable' });
+  for (const one of [...asked, Promise.resolve(client.getTs())]) await assert.rejects(one, { name: 'PdError', kind: 'unavailable' });
   await new Promise(setImmediate);
 });
 

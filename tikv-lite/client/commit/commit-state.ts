@@ -148,7 +148,7 @@ export class CommitState {
       tryOnePc: mode.tryOnePc,
       reads: mode.reads,
       isRetryRequest: this.#isRetry,
-      areKeysNew: this.committing.writesNewKeys && !this.#isRetry && this.context.router.hasShortcuts === true,
+      areKeysNew: this.committing.writesNewKeys && !this.#isRetry && this.context.router.trustsHints === true,
     };
   }
 
@@ -156,7 +156,7 @@ export class CommitState {
     const { isPessimistic, sizeBytes, isPrepared } = this.committing;
     if (isPrepared === true && mutations.some(({ key }) => key === this.primary)) return NEVER_EXPIRES;
     const ageMs = ageMsOf(this.context, this.committing);
-    if (isPessimistic) return MANAGED_TTL_MS + ageMs;
+    if (isPessimistic) return this.context.heartBeats.lockTtlMs + ageMs;
     const bySize = Math.round(TTL_PER_ROOT_MIB_MS * Math.sqrt(sizeBytes / MIB));
     return Math.min(MANAGED_TTL_MS, Math.max(OPTIMISTIC_TTL_MS, bySize)) + ageMs;
   }

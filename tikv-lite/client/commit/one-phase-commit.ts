@@ -139,7 +139,7 @@ export class OnePhaseCommit {
     const { buffer, ranges, references, writesNewKeys } = committing;
     const mutations = this.#state.many ?? asMany(few!);
     const needsValidation = references !== undefined || ranges?.needsValidation === true;
-    if (context.router.hasShortcuts !== true || needsValidation || writesNewKeys) return undefined;
+    if (context.router.trustsHints !== true || needsValidation || writesNewKeys) return undefined;
     if (mutations.length > MAX_LARGE_KEYS) return undefined;
     const batches = await this.#batchesOf(mutations);
     const region = await context.router.locate(primary);

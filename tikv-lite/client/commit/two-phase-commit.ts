@@ -259,7 +259,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
     if (many === undefined) return this.#lastOfAll(inKeyBatches(this.#state.context, this.#keys(), commit));
     const { garbage, router } = this.#state.context;
     const commitPiece = ({ start, end, from }: Piece): Promise<void> => {
-      if (router.hasShortcuts !== true || garbage.safePoint >= commitTs) return commit(many.keys(start, end));
+      if (router.trustsHints !== true || garbage.safePoint >= commitTs) return commit(many.keys(start, end));
       // In a single process, pass the mutations again so that the store need not read them from the locks.
       const mutations = many.slice(start, end);
       const known = new Map(mutations.map((mutation) => [mutation.key, mutation]));

@@ -1,0 +1,166 @@
+/**
+ * The store client of a node, which has one store of the cluster in its own process. A request for that store is a
+ * function call, and returns its result directly if it need not wait. The store checks it like any other request.
+ *
+ * Callers still get the two guarantees of a network call: a request fails after its timeout, and a series of requests
+ * lets the event loop run, so that it cannot delay Raft's heartbeats.
+ */
+
+import {
+  type Clock,
+  GcFriendlySet,
+  isPromise,
+  type StoreId,
+  type TimerHandle,
+  type Timers,
+  type ValueOrPromise,
+  yieldNow,
+} from '../../base/index.ts';
+import {
+  type CallLimits,
+  type OwnStore,
+  type RegionArguments,
+  type RegionMethod,
+  type RegionReply,
+  type RequestContext,
+  type StoreClient,
+  StoreUnreachableError,
+} from '../txn/kv-service.ts';
+import type { RegionShortcuts } from '../txn/region-service.ts';
+
+/** The interval of the timer that runs while there are local calls. */
+const TICK_MS = 25;
+/** If the timer is this late, the event loop is blocked, and local calls yield first. */
+const MAX_LATE_MS = 25;
+/** The calls are counted in windows of this length. */
+const WINDOW_MS = 1000;
+/** Background tasks make fewer remote calls than this in a window. */
+const FEW_REMOTE_CALLS = 16;
+const LOCAL_CALLS_PER_REMOTE = 8;
+
+interface PendingCall {
+  readonly deadlineMs: number;
+  readonly reject: (error: unknown) => void;
+}
+
+export interface NodeStoresOptions {
+  readonly own: OwnStore;
+  /** The client for the other stores. */
+  readonly stores: StoreClient;
+  readonly clock: Clock;
+  readonly timers: Timers;
+}
+
+export class NodeStores implements StoreClient {
+  /** The numbers of calls since the start. */
+  readonly calls = { local: 0, remote: 0 };
+  readonly #own: OwnStore;
+  readonly #others: StoreClient;
+  readonly #clock: Clock;
+  readonly #timers: Timers;
+  readonly #pending = new GcFriendlySet<PendingCall>();
+  #timer: TimerHandle | undefined;
+  #yieldsAfterMs = 0;
+  /** The numbers of calls at the start of the current window and of the one before it. */
+  #current = { local: 0, remote: 0, atMs: Number.NEGATIVE_INFINITY };
+  #previous = this.#current;
+
+  constructor({ own, stores, clock, timers }: NodeStoresOptions) {
+    this.#own = own;
+    this.#others = stores;
+    this.#clock = clock;
+    this.#timers = timers;
+  }
+
+  call<M extends RegionMethod>(
+    storeId: StoreId,
+    context: RequestContext,
+    method: M,
+    args: RegionArguments<M>,
+    limits?: CallLimits,
+  ): ValueOrPromise<RegionReply<M>> {
+    if (storeId !== this.#own.storeId) {
+      this.calls.remote++;
+      return this.#others.call(storeId, context, method, args, limits);
+    }
+    this.calls.local++;
+    const nowMs = this.#clock.monotonicMs();
+    if (this.#timer === undefined) this.#startTimer(nowMs);
+    let reply: ValueOrPromise<RegionReply<M>>;
+    try {
+      reply =
+        nowMs > this.#yieldsAfterMs
+          ? yieldNow(this.#timers).then(() => this.#own.call(context, method, args))
+          : this.#own.call(context, method, args);
+    } catch (error) {
+      return Promise.reject(error);
+    }
+    const timeoutMs = limits?.timeoutMs;
+    return isPromise(reply) && timeoutMs !== undefined ? this.#withDeadline(reply, nowMs + timeoutMs) : reply;
+  }
+
+  shortcutsOf(context: RequestContext): RegionShortcuts | undefined {
+    const shortcuts = this.#own.serving(context)?.shortcuts;
+    if (shortcuts !== undefined) this.calls.local++;
+    return shortcuts;
+  }
+
+  /** A statement that goes row by row through remote regions turns this off after a few rows. */
+  get areCallsLocal(): boolean {
+    const atMs = this.#clock.monotonicMs();
+    if (atMs - this.#current.atMs >= WINDOW_MS) {
+      this.#previous = this.#current;
+      this.#current = { ...this.calls, atMs };
+    }
+    const remote = this.calls.remote - this.#previous.remote;
+    return remote < FEW_REMOTE_CALLS && this.calls.local - this.#previous.local > LOCAL_CALLS_PER_REMOTE * remote;
+  }
+
+  isReachable(storeId: StoreId): boolean {
+    return storeId !== this.#own.storeId && this.#others.isReachable?.(storeId) === true;
+  }
+
+  /** Does not close the client for the other stores. */
+  close(): Promise<void> {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    this.#expire(Number.POSITIVE_INFINITY);
+    return Promise.resolve();
+  }
+
+  /** A write to a store whose disk hangs would otherwise never end, although another store has taken over. */
+  #withDeadline<T>(reply: Promise<T>, deadlineMs: number): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const call = { deadlineMs, reject };
+      this.#pending.add(call);
+      reply.then(
+        (value) => {
+          this.#pending.delete(call);
+          resolve(value);
+        },
+        (error: unknown) => {
+          this.#pending.delete(call);
+          reject(error);
+        },
+      );
+    });
+  }
+
+  #startTimer(nowMs: number): void {
+    this.#yieldsAfterMs = nowMs + TICK_MS + MAX_LATE_MS;
+    this.#timer = this.#timers.after(TICK_MS, () => {
+      const firedMs = this.#clock.monotonicMs();
+      this.#timer = undefined;
+      this.#expire(firedMs);
+      if (this.#pending.size > 0) this.#startTimer(firedMs);
+    });
+  }
+
+  #expire(nowMs: number): void {
+    const { storeId } = this.#own;
+    for (const call of [...this.#pending].filter(({ deadlineMs }) => deadlineMs <= nowMs)) {
+      this.#pending.delete(call);
+      call.reject(new StoreUnreachableError(storeId, `store ${storeId} of this node did not respond in time`, true));
+    }
+  }
+}
