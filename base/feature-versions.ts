@@ -64,6 +64,8 @@ export const FEATURES = {
   'order-records-beside-rows': 21,
   /** The call with which OPTIMIZE TABLE has stores compact key ranges. */
   'manual-compaction': 22,
+  /** Processes may be nodes, which run all roles on one port. */
+  nodes: 23,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

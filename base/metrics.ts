@@ -136,6 +136,14 @@ export class Metrics {
     return new Histogram({ name, help, buckets: [...buckets], registers: [this.#registry] });
   }
 
+  /** Also renders the metrics that `other` has now, except those whose names are taken. */
+  include(other: Metrics): void {
+    for (const { name } of other.#registry.getMetricsAsArray()) {
+      const isTaken = this.#registry.getSingleMetric(name) !== undefined;
+      if (!isTaken) this.#registry.registerMetric(other.#registry.getSingleMetric(name) as Metric);
+    }
+  }
+
   /** Renders all metrics in the Prometheus text format. */
   render(): Promise<string> {
     return this.#registry.metrics();

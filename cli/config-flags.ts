@@ -53,6 +53,10 @@ export const CONFIG_FLAGS: Readonly<Record<ConfigurableCommand, Flags>> = {
     '--shortcuts <mode>': 'store.shortcuts',
     '--stores <count>': 'server.stores',
     '--gateways <count>': 'server.gateways',
+    '--addr <host:port>': 'node.addr',
+    '--advertise-addr <host:port>': 'node.advertise-addr',
+    '--join <host:port,…>': 'node.join',
+    ...TLS,
   },
   pd: {
     ...nodeFlags('pd'),

@@ -160,6 +160,20 @@ const server = z.strictObject({
   ),
 });
 
+const node = z.strictObject({
+  addr: key(
+    optionalAddress.default(''),
+    ['start'],
+    'The address on which this server listens for other nodes, which makes it a node of a cluster.',
+  ),
+  'advertise-addr': key(
+    optionalAddress.default(''),
+    ['start'],
+    'The address that other nodes connect to, if it differs from the listening address.',
+  ),
+  join: key(addresses.default([]), ['start'], 'The addresses of nodes of the cluster that this node joins.'),
+});
+
 const network = z.union(
   [z.literal('*'), z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()],
   'expected an IP address, a network such as 10.0.0.0/24, or *',
@@ -429,6 +443,7 @@ const trace = z.strictObject({
 
 export const configSchema = z.strictObject({
   server: server.default(server.parse({})),
+  node: node.default(node.parse({})),
   'proxy-protocol': proxyProtocol.default(proxyProtocol.parse({})),
   pd: pd.default(pd.parse({})),
   store: store.default(store.parse({})),

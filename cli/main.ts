@@ -80,8 +80,11 @@ function role(name: ServerCommand, description: string): Command {
 role('start', 'run a complete database server on this machine').action(async (given: StartFlags) => {
   const flags = { ...given, binlog: given.binlog ?? (given.memory === true ? 'off' : undefined) };
   let isOne = true;
+  let isNode = false;
   await orExplain(async () => {
     const config = configOf('start', flags);
+    isNode = config.node.addr !== '';
+    if (isNode) return;
     const { storesOf } = await import('./several-stores/store-count.ts');
     const stores = await storesOf(config);
     isOne = stores === 1;
@@ -89,7 +92,8 @@ role('start', 'run a complete database server on this machine').action(async (gi
     const { runSeveralStores } = await import('./several-stores/run.ts');
     await runSeveralStores(config, { stores, ...flags });
   });
-  if (isOne) await run('start', flags, async () => (await import('./embedded.ts')).openEmbeddedCluster);
+  if (isNode) await run('start', flags, async () => (await import('./node/node.ts')).openNode);
+  else if (isOne) await run('start', flags, async () => (await import('./embedded.ts')).openEmbeddedCluster);
 });
 
 role('pd', 'run a member of the placement driver (PD) of a cluster').action((flags: CommonFlags) =>

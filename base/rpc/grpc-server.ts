@@ -59,6 +59,7 @@ export class GrpcServer {
   readonly #logger: Logger | undefined;
   readonly #server: Server;
   readonly #direct: DirectAcceptor | undefined;
+  readonly #services = new Set<string>();
   readonly #closeListeners: (() => void)[] = [];
 
   constructor(
@@ -100,8 +101,31 @@ export class GrpcServer {
     this.onClose(() => acceptor.close());
   }
 
-  /** Must be called before `listen`. */
+  /** Returns whether the service with this full name has been added. */
+  serves(name: string): boolean {
+    return this.#services.has(name);
+  }
+
+  /**
+   * Makes a service return UNAVAILABLE until it is added. Clients would take UNIMPLEMENTED for the sign of an older
+   * version, and stop using the service.
+   */
+  reserve(service: ServiceDefinition): void {
+    const error = new RpcError('unavailable', `the service ${service.fullName} is not running on this node yet`);
+    const refuse = (call: unknown): void => (call as MessageStream<unknown, unknown>).cancel(error);
+    const handlers = Object.entries(service.methods).map(([name, { requestStream, responseStream }]) => [
+      name,
+      requestStream || responseStream ? refuse : () => Promise.reject(error),
+    ]);
+    this.add(service, Object.fromEntries(handlers));
+    this.#services.delete(service.fullName);
+  }
+
+  /** A service that is added after `listen` must have been reserved. */
   add<S extends ServiceDefinition>(service: S, handlers: Handlers<S>): void {
+    if (!this.serves(service.fullName))
+      for (const method of Object.values(service.methods)) this.#server.unregister(pathOf(service, method));
+    this.#services.add(service.fullName);
     const definition: Record<string, GrpcServiceDefinition[string]> = {};
     const implementation: Record<string, UntypedHandleCall> = {};
     for (const [name, method] of Object.entries(service.methods)) {

@@ -10,15 +10,16 @@ const SERVING: HealthCheckResponse = { status: HealthCheckResponse_ServingStatus
 
 /** `services` are full service names. The empty name means the server as a whole. */
 export function addHealthService(server: GrpcServer, services: readonly string[]): void {
-  const known = new Set(['', ...services]);
+  if (server.serves(HealthDefinition.fullName)) return;
+  const isKnown = (name: string): boolean => name === '' || services.includes(name) || server.serves(name);
   server.add(HealthDefinition, {
     check({ service }) {
-      if (!known.has(service)) throw new RpcError('not-found', `health check for unknown gRPC service ${service}`);
+      if (!isKnown(service)) throw new RpcError('not-found', `health check for unknown gRPC service ${service}`);
       return SERVING;
     },
     watch(stream, { service }) {
       const status = HealthCheckResponse_ServingStatus.SERVICE_UNKNOWN;
-      stream.send(known.has(service) ? SERVING : { status });
+      stream.send(isKnown(service) ? SERVING : { status });
     },
   });
 }

@@ -15,12 +15,14 @@ import { type OwnMember, ownReport } from './own-report.ts';
 
 const TIMEOUT_MS = 2000;
 
-/** Must be called before the server listens. `member` is called for each request. */
-export function addMemberService(server: GrpcServer, member: () => OwnMember): void {
+/** Must be called before the server listens. `members` returns the roles that the process has opened so far. */
+export function addMemberService(server: GrpcServer, members: () => readonly OwnMember[]): void {
   server.add(memberinfo.MemberInfoDefinition, {
-    report: async ({ topic, sinceMs }) => ({
-      report: JSON.stringify(await ownReport(member(), { topic, sinceMs: Number(sinceMs) })),
-    }),
+    report: async ({ topic, sinceMs, type }) => {
+      const member = members().find((one) => type === '' || one.type === type);
+      if (member === undefined) throw new RpcError('unavailable', 'this role is not running in this process');
+      return { report: JSON.stringify(await ownReport(member, { topic, sinceMs: Number(sinceMs) })) };
+    },
   });
 }
 
@@ -132,7 +134,11 @@ async function withoutReport({ storage, security, timers }: MemberLinks, place: 
 async function reportOf(links: MemberLinks, place: Place, wanted: DetailRequest | undefined): Promise<MemberReport> {
   const { clock, security, logger } = links;
   const channel = new GrpcChannel({ address: place.instance, clock, security });
-  const request = memberinfo.ReportRequest.create(wanted && { ...wanted, sinceMs: BigInt(wanted.sinceMs) });
+  const request = memberinfo.ReportRequest.create({
+    ...wanted,
+    sinceMs: BigInt(wanted?.sinceMs ?? 0),
+    type: place.type,
+  });
   try {
     const { report } = await channel.client(memberinfo.MemberInfoDefinition).report(request, { timeoutMs: TIMEOUT_MS });
     return { ...(JSON.parse(report) as MemberReport), instance: place.instance };

@@ -12,35 +12,81 @@ import {
   Metrics,
   Opened,
 } from '../../base/index.ts';
-import { GrpcServer, IdentityGuard } from '../../base/rpc/index.ts';
-import { type OtherWriters, openBinlogNode } from '../../binlog/index.ts';
+import { type BinlogNode, type OtherWriters, openBinlogNode } from '../../binlog/index.ts';
 import { addBinlogService, announceNode, RemoteLog, startStatusNotices } from '../../binlog/remote/index.ts';
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { ClockSkew, readActiveVersion, serverUuid as readServerUuid } from '../../sql/index.ts';
-import { GARBAGE_COLLECTION, openClusterStorage, type Storage, untilServed } from '../../tikv-lite/index.ts';
+import {
+  type ChangeFeed,
+  type ClusterStorage,
+  GARBAGE_COLLECTION,
+  openClusterStorage,
+  type Storage,
+  untilServed,
+} from '../../tikv-lite/index.ts';
 import { GrpcStoreClient, openGrpcFeed } from '../../tikv-lite/server/index.ts';
 import { registerBinlogMetrics } from '../binlog.ts';
-import { openSecurity } from '../certificates/cluster-security.ts';
-import { checkExposure } from '../certificates/exposure.ts';
 import { watchClock } from '../clock-watch.ts';
-import {
-  addressText,
-  advertised,
-  lockDirectory,
-  parseAddress,
-  pdEndpoints,
-  statusAddressOf,
-} from '../cluster-options.ts';
+import { addressText, lockDirectory, pdEndpoints } from '../cluster-options.ts';
 import type { Config } from '../config.ts';
-import { addMemberService } from '../members/member-service.ts';
 import type { RunningRole } from '../run-role.ts';
-import { MetricHistory } from '../status/history/metric-history.ts';
+import type { StatusSource } from '../status/status-server.ts';
 import { BinlogMembers } from './binlog-members.ts';
 import { detectTikv } from './detect-tikv.ts';
-import { openRoleStatus } from './role-status.ts';
+import { RoleServer } from './role-server.ts';
 
 /** The shutdown timeout. The files are safe even without a graceful shutdown. */
 const CLOSE_MS = 10_000;
+
+export interface BinlogPlace {
+  readonly directory: string;
+  readonly pd: GrpcPdClient;
+  readonly storage: ClusterStorage;
+  readonly feed: ChangeFeed;
+}
+
+/** Opens a binlog node and adds its service to `server`. `announceBinlog` must follow once the server listens. */
+export async function openBinlogPart(server: RoleServer, place: BinlogPlace, opened: Opened): Promise<BinlogNode> {
+  const { env, log } = server.process;
+  const { directory, pd, storage, feed } = place;
+  await checkVersions(storage);
+  const links = { ...server.links, pd, storage };
+  const serverUuid = await readServerUuid(storage, env.random);
+  const members = new BinlogMembers(links);
+  const except = (): string => server.reachedAt;
+  const others: OtherWriters = {
+    log: opened.add(new RemoteLog({ ...links, clusterId: pd.clusterId, serverUuid, except, isPassive: true }), (it) =>
+      it.close(),
+    ),
+    areExpected: async () => (await members.addresses()).some((address) => address !== server.reachedAt),
+  };
+  const node = await openBinlogNode({ env, logger: log, directory, storage, feed, others }, opened);
+  addBinlogService(server.grpc, node);
+  return node;
+}
+
+/** Makes a binlog node known to the gateways and to garbage collection. */
+export async function announceBinlog(
+  server: RoleServer,
+  node: BinlogNode,
+  { pd, storage }: BinlogPlace,
+  opened: Opened,
+): Promise<StatusSource> {
+  const { links, reachedAt } = server;
+  const members = new BinlogMembers({ ...links, pd, storage });
+  await announceNode(storage, reachedAt, true);
+  opened.add(reachedAt, (it) => announceNode(storage, it, false));
+  opened.add(members.hold(reachedAt, node), (it) => it.close());
+  opened.add(startStatusNotices(node, storage, links.timers), (it) => it.close());
+  opened.add(members.renewFormat(), (it) => it.close());
+  const metrics = new Metrics();
+  const skew = new ClockSkew(links.clock, storage);
+  opened.add(watchClock({ ...links, metrics, skew, sample: () => skew.sample() }), (it) => it.close());
+  registerBinlogMetrics(metrics, skew, node);
+  const health = async (): Promise<void> => void (await node.status());
+  const role = { role: 'Binlog node', metrics, status: () => ({ binlog: node.written.file }), health };
+  return server.report({ ...role, type: 'binlog', tables: ['binlog'] }, opened);
+}
 
 /** Starts the node, waiting for as long as the cluster is unreachable. Rejects if a step fails. */
 export async function openBinlogRole(
@@ -50,18 +96,14 @@ export async function openBinlogRole(
   memory: MemoryBudget,
 ): Promise<RunningRole> {
   const { binlog: settings } = config;
-  const wanted = parseAddress(settings.addr);
   const opened = new Opened();
   try {
     const { clock, timers, random, disk } = env;
     opened.add(await lockDirectory(disk, settings['data-dir']), (lock) => lock.release());
-    const security = await openSecurity(env, config, log, opened);
-    const tlsStatus = checkExposure({ hasTls: security !== undefined, verb: 'listens on', hosts: [wanted.host] }, log);
-    const pd = opened.add(
-      await GrpcPdClient.connect({ endpoints: pdEndpoints(config), clock, timers, security, logger: log }),
-      (it) => it.close(),
-    );
-    const links = { pd, clock, timers, security, logger: log };
+    const server = await RoleServer.open({ env, config, log, memory }, settings, opened);
+    const pd = await GrpcPdClient.connect({ ...server.links, endpoints: pdEndpoints(config) });
+    server.cluster = opened.add(pd, (it) => it.close());
+    const links = { ...server.links, pd };
     const isTikv = await detectTikv({ ...links, random });
     const stores = opened.add(new GrpcStoreClient(links), (it) => it.close());
     const storage = opened.add(
@@ -69,55 +111,10 @@ export async function openBinlogRole(
       (it) => it.close(),
     );
     await untilServed({ storage, timers, logger: log });
-    await checkVersions(storage);
-    const feed = openGrpcFeed({ ...links, storage });
-    let reachedAt = advertised(settings['advertise-addr'], wanted);
-    const except = (): string => reachedAt;
-    const serverUuid = await readServerUuid(storage, random);
-    const members = new BinlogMembers({ pd, storage, timers, logger: log });
-    const others: OtherWriters = {
-      log: opened.add(
-        new RemoteLog({ ...links, clusterId: pd.clusterId, storage, serverUuid, except, isPassive: true }),
-        (it) => it.close(),
-      ),
-      areExpected: async () => (await members.addresses()).some((address) => address !== reachedAt),
-    };
-    const place = { env, logger: log, directory: settings['data-dir'], storage, feed, others };
-    const node = await openBinlogNode(place, opened);
-    const guard = new IdentityGuard({ own: () => pd, clock, logger: log });
-    const server = opened.add(new GrpcServer({ security, guard, logger: log }), (it) => it.close());
-    addBinlogService(server, node);
-    const history = opened.add(new MetricHistory(env), (it) => it.close());
-    addMemberService(server, () => ({
-      type: 'binlog',
-      instance: advertised(settings['advertise-addr'], wanted),
-      statusAddress: statusAddressOf(wanted, settings['status-port']),
-      config,
-      memory,
-      tables: ['binlog', 'limits', 'security', 'log'],
-      topics: { metrics: (sinceMs) => history.report(sinceMs) },
-    }));
-    const address = await server.listen(wanted);
-    reachedAt = advertised(settings['advertise-addr'], address);
-    await announceNode(storage, reachedAt, true);
-    opened.add(reachedAt, (it) => announceNode(storage, it, false));
-    opened.add(members.hold(reachedAt, node), (it) => it.close());
-    opened.add(startStatusNotices(node, storage, timers), (it) => it.close());
-    opened.add(members.renewFormat(), (it) => it.close());
-    const metrics = new Metrics();
-    metrics.collectProcessMetrics();
-    const skew = new ClockSkew(clock, storage);
-    opened.add(watchClock({ timers, logger: log, metrics, skew, sample: () => skew.sample() }), (it) => it.close());
-    registerBinlogMetrics(metrics, skew, node);
-    const status = await openRoleStatus(
-      { opened, history, memory, disk: env.disk, host: wanted.host, settings, security, guard, tlsStatus },
-      {
-        role: 'Binlog node',
-        metrics,
-        status: () => ({ binlog: node.written.file }),
-        health: async () => void (await node.status()),
-      },
-    );
+    const place = { directory: settings['data-dir'], pd, storage, feed: openGrpcFeed({ ...links, storage }) };
+    const node = await openBinlogPart(server, place, opened);
+    const address = await server.listen(opened);
+    const status = await server.openStatus(await announceBinlog(server, node, place, opened), opened);
     return {
       listeners: [
         { role: 'binlog', address },

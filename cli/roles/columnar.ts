@@ -13,31 +13,19 @@ import {
   Opened,
   TemporaryFiles,
 } from '../../base/index.ts';
-import { GrpcServer, IdentityGuard } from '../../base/rpc/index.ts';
 import { PdError } from '../../pd/index.ts';
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { ColumnarNode, withColumnarNodeList } from '../../sql/index.ts';
 import { GARBAGE_COLLECTION, openClusterStorage } from '../../tikv-lite/index.ts';
 import { GrpcStoreClient, openGrpcFeed } from '../../tikv-lite/server/index.ts';
-import { openSecurity } from '../certificates/cluster-security.ts';
-import { checkExposure } from '../certificates/exposure.ts';
-import {
-  addressText,
-  advertised,
-  lockDirectory,
-  parseAddress,
-  pdEndpoints,
-  statusAddressOf,
-} from '../cluster-options.ts';
+import { addressText, advertised, lockDirectory, parseAddress, pdEndpoints } from '../cluster-options.ts';
 import { addColumnarService, GrpcNodeLinks, programText } from '../columnar/grpc-links.ts';
 import type { Config } from '../config.ts';
 import { columnarSettings } from '../helper-settings.ts';
-import { addMemberService } from '../members/member-service.ts';
 import type { RunningRole } from '../run-role.ts';
-import { MetricHistory } from '../status/history/metric-history.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
 import { detectTikv } from './detect-tikv.ts';
-import { openRoleStatus } from './role-status.ts';
+import { RoleServer } from './role-server.ts';
 
 /** Starts the node, waiting for as long as the cluster is unreachable. Rejects if a step fails. */
 export async function openColumnarRole(
@@ -56,8 +44,8 @@ export async function openColumnarRole(
     const { clock, timers, random, disk } = env;
     const directory = settings['data-dir'];
     opened.add(await lockDirectory(disk, directory), (lock) => lock.release());
-    const security = await openSecurity(env, config, log, opened);
-    const tlsStatus = checkExposure({ hasTls: security !== undefined, verb: 'listens on', hosts: [wanted.host] }, log);
+    const server = await RoleServer.open({ env, config, log, memory }, settings, opened);
+    const { security } = server;
     const pd = opened.add(
       await GrpcPdClient.connect({ endpoints: pdEndpoints(config), clock, timers, security, logger: log }),
       (it) => it.close(),
@@ -79,20 +67,9 @@ export async function openColumnarRole(
     if (columnar === undefined) throw new ConfigError('a columnar node cannot run with columnar.mode = off');
     const links = opened.add(new GrpcNodeLinks({ clusterId: pd.clusterId, clock, security }), (it) => it.close());
     let node: ColumnarNode | undefined;
-    const guard = new IdentityGuard({ own: () => pd, clock, logger: log });
-    const server = opened.add(new GrpcServer({ security, guard, logger: log }), (it) => it.close());
-    addColumnarService(server, () => node);
-    const history = opened.add(new MetricHistory(env), (it) => it.close());
-    addMemberService(server, () => ({
-      type: 'tiflash',
-      instance: address,
-      statusAddress: statusAddressOf(wanted, settings['status-port']),
-      config,
-      memory,
-      tables: ['columnar', 'helper', 'limits', 'security', 'log'],
-      topics: { metrics: (sinceMs) => history.report(sinceMs) },
-    }));
-    await server.listen(wanted);
+    server.cluster = pd;
+    addColumnarService(server.grpc, () => node);
+    await server.listen(opened);
     let remove: (reason: string) => void = () => undefined;
     const expelled = new Promise<string>((resolve) => {
       remove = resolve;
@@ -115,17 +92,11 @@ export async function openColumnarRole(
     const running = node;
     memory.measureProcesses('columnar', () => [running.replicas?.processId]);
     const metrics = new Metrics();
-    metrics.collectProcessMetrics();
     exportMetric(metrics, 'shoal_columnar_copies', () => running.replicas?.readyCount ?? 0);
-    const status = await openRoleStatus(
-      { opened, history, memory, disk, host: wanted.host, settings, security, guard, tlsStatus },
-      {
-        role: 'Columnar node',
-        metrics,
-        status: () => ({ columnar: running.status() }),
-        health: async () => void (await storage.currentTs()),
-      },
-    );
+    const health = async (): Promise<void> => void (await storage.currentTs());
+    const role = { role: 'Columnar node', metrics, status: () => ({ columnar: running.status() }), health };
+    const source = server.report({ ...role, type: 'tiflash', tables: ['columnar', 'helper'] }, opened);
+    const status = await server.openStatus(source, opened);
     return {
       listeners: [
         { role: 'columnar', address: wanted },

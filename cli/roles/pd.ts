@@ -10,7 +10,7 @@ import {
   Opened,
   pause,
 } from '../../base/index.ts';
-import { GrpcServer, IdentityGuard, type RpcSecurity } from '../../base/rpc/index.ts';
+import type { RpcSecurity } from '../../base/rpc/index.ts';
 import { type ClusterHealth, type PlacementDriver, REGION_FAULTS, STORE_CONDITIONS } from '../../pd/index.ts';
 import {
   addReplicatedService,
@@ -26,30 +26,27 @@ import {
   rebuiltMap,
   verifyMemberDirectory,
 } from '../../pd/rpc/index.ts';
-import { openSecurity } from '../certificates/cluster-security.ts';
-import { checkExposure } from '../certificates/exposure.ts';
-import {
-  addressText,
-  advertised,
-  lockDirectory,
-  lockInKernel,
-  parseAddress,
-  statusAddressOf,
-} from '../cluster-options.ts';
+import { addressText, lockDirectory, lockInKernel } from '../cluster-options.ts';
 import type { Config } from '../config.ts';
-import { addMemberService } from '../members/member-service.ts';
 import type { RunningRole } from '../run-role.ts';
 import { scheduleOf } from '../schedule-options.ts';
 import { registerHealthMetric } from '../status/health/health-metric.ts';
-import { MetricHistory } from '../status/history/metric-history.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
-import { openRoleStatus } from './role-status.ts';
+import type { StatusSource } from '../status/status-server.ts';
+import { RoleServer } from './role-server.ts';
 
 const MAX_SHOWN_REGIONS = 1000;
 const ALL_REGIONS = 100_000;
 /** How long startup waits for a single-member PD to elect itself. */
 const START_LIMIT_MS = 10_000;
 const START_POLL_MS = 5;
+
+export type PdSettings = Pick<Config['pd'], 'name' | 'join' | 'initial-cluster' | 'recover-from' | 'data-dir'>;
+
+export interface PdPart {
+  readonly member: ReplicatedPd;
+  readonly source: StatusSource;
+}
 
 /** Returns the contents of `/status`: the members and, on the leader, the stores and the first regions. */
 function clusterStatus(member: ReplicatedPd): Readonly<Record<string, unknown>> {
@@ -90,7 +87,6 @@ function driverStatus(driver: PlacementDriver): Readonly<Record<string, unknown>
 
 function metricsOf(member: ReplicatedPd): Metrics {
   const metrics = new Metrics();
-  metrics.collectProcessMetrics();
   const ofDriver = (figure: (driver: PlacementDriver) => number) => () =>
     member.driver?.isBootstrapped === true ? figure(member.driver) : 0;
   exportMetric(metrics, 'shoal_pd_leader', () => (member.driver === undefined ? 0 : 1));
@@ -140,7 +136,7 @@ function registerHealthMetrics(metrics: Metrics, member: ReplicatedPd): void {
 /** Decides whether this member bootstraps, joins or rebuilds a cluster. Throws ConfigError for conflicting settings. */
 function beginningOf(
   env: Env,
-  { pd }: Config,
+  pd: PdSettings,
   address: string,
   security: RpcSecurity | undefined,
   logger: Logger,
@@ -180,77 +176,43 @@ function beginningOf(
   return { kind: 'group', members, isKnown };
 }
 
+/** Opens a PD member and adds its services to `server`. Rejects with DiskError, ConfigError or PdError. */
+export async function openPdPart(server: RoleServer, settings: PdSettings, opened: Opened): Promise<PdPart> {
+  const { env, config, log } = server.process;
+  const { links, reachedAt } = server;
+  const { name, 'data-dir': directory } = settings;
+  const beginning = beginningOf(env, settings, reachedAt, server.security, log);
+  opened.add(await lockDirectory(env.disk, directory), (lock) => lock.release());
+  // Taking the kernel lock writes files, so a damaged directory is refused before that.
+  await verifyMemberDirectory(env.disk, directory, beginning);
+  opened.add(await lockInKernel(env, directory), (lock) => lock.release());
+  const clusterId = (): bigint => server.cluster?.clusterId ?? 0n;
+  const connect: ReplicatedPdOptions['connect'] = (addressOf) =>
+    opened.add(new GrpcMemberTransport({ ...links, address: reachedAt, addressOf, clusterId }), (it) => it.close());
+  const member = opened.add(
+    await ReplicatedPd.open({ env, directory, name, beginning, connect, logger: log, schedule: scheduleOf(config) }),
+    (it) => it.close(),
+  );
+  server.cluster ??= member;
+  opened.add(addReplicatedService(server.grpc, member, links), (it) => it.close());
+  const health = async (): Promise<void> => {
+    if (member.leader === undefined) throw new Error('PD has no leader');
+    await member.driver?.getTs();
+  };
+  const status: StatusSource['status'] = () => clusterStatus(member);
+  const role = { role: 'Placement driver', metrics: metricsOf(member), status, health };
+  return { member, source: server.report({ ...role, type: 'pd', tables: ['pd'] }, opened) };
+}
+
 /** Starts the member. On failure (DiskError, ConfigError or a listen error), closes everything and rejects. */
 export async function openPdRole(env: Env, config: Config, log: Logger, memory: MemoryBudget): Promise<RunningRole> {
-  const { pd: settings } = config;
-  const { clock, timers } = env;
   const opened = new Opened();
   try {
-    const wanted = parseAddress(settings.addr);
-    const security = await openSecurity(env, config, log, opened);
-    const tlsStatus = checkExposure({ hasTls: security !== undefined, verb: 'listens on', hosts: [wanted.host] }, log);
-    const reachedAt = advertised(settings['advertise-addr'], wanted);
-    const beginning = beginningOf(env, config, reachedAt, security, log);
-    opened.add(await lockDirectory(env.disk, settings['data-dir']), (lock) => lock.release());
-    // Taking the kernel lock writes files, so a damaged directory is refused before that.
-    await verifyMemberDirectory(env.disk, settings['data-dir'], beginning);
-    opened.add(await lockInKernel(env, settings['data-dir']), (lock) => lock.release());
-    let known: ReplicatedPd | undefined;
-    const member = opened.add(
-      await ReplicatedPd.open({
-        env,
-        directory: settings['data-dir'],
-        name: settings.name,
-        beginning,
-        connect: (addressOf) =>
-          opened.add(
-            new GrpcMemberTransport({
-              clock,
-              timers,
-              security,
-              logger: log,
-              address: reachedAt,
-              addressOf,
-              clusterId: () => known?.clusterId ?? 0n,
-            }),
-            (it) => it.close(),
-          ),
-        logger: log,
-        schedule: scheduleOf(config),
-      }),
-      (it) => it.close(),
-    );
-    known = member;
-    const isTikvOnly = settings['tikv-only'] === 'on';
-    const guard = new IdentityGuard({ own: () => member, clock, logger: log });
-    const server = new GrpcServer({ security, guard, logger: log, isTikvOnly, directStreams: timers });
-    opened.add(addReplicatedService(server, member, { clock, timers, security }), (it) => it.close());
-    opened.add(server, (it) => it.close());
-    const history = opened.add(new MetricHistory(env), (it) => it.close());
-    addMemberService(server, () => ({
-      type: 'pd',
-      instance: reachedAt,
-      statusAddress: statusAddressOf(wanted, settings['status-port']),
-      config,
-      memory,
-      tables: ['pd', 'limits', 'security', 'log'],
-      topics: { metrics: (sinceMs) => history.report(sinceMs) },
-    }));
-    const address = await server.listen(wanted);
-    member.reachableAt(advertised(settings['advertise-addr'], address));
-    const metrics = metricsOf(member);
-    const status = await openRoleStatus(
-      { opened, history, memory, disk: env.disk, host: wanted.host, settings, security, guard, tlsStatus },
-      {
-        role: 'Placement driver',
-        metrics,
-        status: () => clusterStatus(member),
-        health: async () => {
-          if (member.leader === undefined) throw new Error('PD has no leader');
-          await member.driver?.getTs();
-        },
-      },
-    );
+    const server = await RoleServer.open({ env, config, log, memory }, config.pd, opened);
+    const { member, source } = await openPdPart(server, config.pd, opened);
+    const address = await server.listen(opened);
+    member.reachableAt(server.reachedAt);
+    const status = await server.openStatus(source, opened);
     await untilLeadingAlone(env, member);
     return {
       listeners: [
@@ -275,7 +237,7 @@ export async function openPdRole(env: Env, config: Config, log: Logger, memory: 
  * Waits for a single-member PD to become the leader. With several members it does not wait, because the others may not
  * have been started yet.
  */
-async function untilLeadingAlone({ clock, timers }: Env, member: ReplicatedPd): Promise<void> {
+export async function untilLeadingAlone({ clock, timers }: Env, member: ReplicatedPd): Promise<void> {
   const endMs = clock.monotonicMs() + START_LIMIT_MS;
   while (member.members.length === 1 && member.driver === undefined && clock.monotonicMs() < endMs)
     await pause(timers, START_POLL_MS);

@@ -11,6 +11,7 @@ import {
   type ProcessVersion,
   type StoreId,
 } from '../../base/index.ts';
+import type { RpcSecurity } from '../../base/rpc/index.ts';
 import { RemoteLog } from '../../binlog/remote/index.ts';
 import { GrpcPdClient, TikvPdApi } from '../../pd/rpc/index.ts';
 import { type ClusterMembers, serverUuid, withColumnarNodeList } from '../../sql/index.ts';
@@ -21,6 +22,7 @@ import {
   clusterViewOf,
   GARBAGE_COLLECTION,
   openClusterStorage,
+  type StoreNode,
   tikvClusterViewOf,
   untilServed,
 } from '../../tikv-lite/index.ts';
@@ -35,13 +37,26 @@ import type { OwnMember } from '../members/own-report.ts';
 import type { RunningRole } from '../run-role.ts';
 import { type ColumnarNodesLink, openSqlFrontEnd } from '../sql-front-end.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
+import type { StatusSource } from '../status/status-server.ts';
 import { BinlogMembers } from './binlog-members.ts';
 import { detectTikv } from './detect-tikv.ts';
+import type { ProcessParts } from './role-server.ts';
 
 /** The time allowed after draining for a gateway to deregister from the cluster. */
 const GOODBYE_MS = 5000;
 
-interface Below {
+export interface GatewayLinks {
+  readonly pd: GrpcPdClient;
+  /** The configured addresses of PD. */
+  readonly endpoints: readonly string[];
+  readonly security: RpcSecurity | undefined;
+  readonly tlsStatus: TlsStatus;
+  /** The store in this process, if it is a node. */
+  readonly ownStore?: StoreNode;
+}
+
+/** The clients through which a gateway uses its cluster. */
+export interface GatewayClients {
   readonly stores: GrpcStoreClient;
   readonly storage: ClusterStorage;
   readonly cluster: ClusterView;
@@ -55,24 +70,23 @@ interface Below {
   readonly tlsStatus: TlsStatus;
 }
 
-async function openStorage(env: Env, config: Config, log: Logger, opened: Opened): Promise<Below> {
-  const security = await openSecurity(env, config, log, opened);
-  const hosts = pdEndpoints(config).map((address) => parseAddress(address).host);
-  const tlsStatus = checkExposure({ hasTls: security !== undefined, verb: 'connects to', hosts }, log);
+/** Waits for as long as the cluster is unreachable. */
+export async function openGatewayClients(
+  { env, config, log }: ProcessParts,
+  { pd, endpoints, security, tlsStatus, ownStore }: GatewayLinks,
+  opened: Opened,
+): Promise<GatewayClients> {
   const { clock, timers, random, tracer } = env;
-  const pd = opened.add(
-    await GrpcPdClient.connect({ endpoints: pdEndpoints(config), clock, timers, security, logger: log }),
-    (it) => it.close(),
-  );
   const stores = opened.add(new GrpcStoreClient({ pd, clock, timers, security, logger: log, tracer }), (it) =>
     it.close(),
   );
-  const isTikv = await detectTikv({ pd, clock, timers, random, security, logger: log });
+  const isTikv = ownStore === undefined && (await detectTikv({ pd, clock, timers, random, security, logger: log }));
   if (isTikv) log.info('the stores are TiKV');
   const storage = opened.add(
     openClusterStorage({
       pd,
       stores,
+      ownStore: ownStore?.own,
       isTikv,
       recordsOrder: isTikv && config.binlog.mode === 'on',
       clock,
@@ -99,8 +113,8 @@ async function openStorage(env: Env, config: Config, log: Logger, opened: Opened
           }),
           (it) => it.close(),
         );
-  const feed = openGrpcFeed({ pd, clock, timers, security, logger: log, storage });
-  const links = { pd, endpoints: pdEndpoints(config), storage, clock, timers, security, logger: log };
+  const feed = openGrpcFeed({ pd, clock, timers, security, logger: log, storage, ownStore });
+  const links = { pd, endpoints, storage, clock, timers, security, logger: log };
   const garbage = barrierHold(pd, Buffer.from(random.bytes(4)).toString('hex'));
   return {
     stores,
@@ -150,22 +164,48 @@ function registerStoreMetrics(metrics: Metrics, stores: GrpcStoreClient, storage
   );
 }
 
+/** Opens the SQL layer and its ports. The status port also reports on `otherRoles`. Closing the result closes `opened`. */
+export async function openGateway(
+  { env, config, log, memory }: ProcessParts,
+  { stores, tlsStatus, ...below }: GatewayClients,
+  otherRoles: readonly StatusSource[],
+  opened: Opened,
+): Promise<RunningRole> {
+  const frontEnd = await openSqlFrontEnd(env, config, log, opened, {
+    ...below,
+    memory,
+    isShared: true,
+    registerMetrics: (metrics) => {
+      registerStoreMetrics(metrics, stores, below.storage);
+      for (const role of otherRoles) metrics.include(role.metrics);
+    },
+    checkHealth: () => undefined,
+    status: () => ({
+      ...Object.assign({}, ...otherRoles.map((role) => role.status())),
+      labels: config.server.labels,
+      unreachableStores: unreachable(stores),
+      ...tlsStatus,
+    }),
+  });
+  const drainMs = (config.server['graceful-wait-s'] + config.server['drain-s']) * 1000;
+  return { ...frontEnd, closesWithinMs: drainMs + GOODBYE_MS };
+}
+
 /** Starts the gateway, waiting for as long as the cluster is unreachable. Rejects if a step fails. */
 export async function openSqlRole(env: Env, config: Config, log: Logger, memory: MemoryBudget): Promise<RunningRole> {
   const opened = new Opened();
   try {
     await env.disk.makeDirectory(config.server['data-dir']);
-    const { stores, tlsStatus, ...below } = await openStorage(env, config, log, opened);
-    const frontEnd = await openSqlFrontEnd(env, config, log, opened, {
-      ...below,
-      memory,
-      isShared: true,
-      registerMetrics: (metrics) => registerStoreMetrics(metrics, stores, below.storage),
-      checkHealth: () => undefined,
-      status: () => ({ labels: config.server.labels, unreachableStores: unreachable(stores), ...tlsStatus }),
-    });
-    const drainMs = (config.server['graceful-wait-s'] + config.server['drain-s']) * 1000;
-    return { ...frontEnd, closesWithinMs: drainMs + GOODBYE_MS };
+    const security = await openSecurity(env, config, log, opened);
+    const endpoints = pdEndpoints(config);
+    const hosts = endpoints.map((address) => parseAddress(address).host);
+    const tlsStatus = checkExposure({ hasTls: security !== undefined, verb: 'connects to', hosts }, log);
+    const { clock, timers } = env;
+    const pd = await GrpcPdClient.connect({ endpoints, clock, timers, security, logger: log });
+    opened.add(pd, (it) => it.close());
+    const parts = { env, config, log, memory };
+    const clients = await openGatewayClients(parts, { pd, endpoints, security, tlsStatus }, opened);
+    return await openGateway(parts, clients, [], opened);
   } catch (error) {
     await opened.close();
     throw error;

@@ -1,0 +1,127 @@
+/**
+ * What the roles in one process share: the gRPC port with its TLS and its check of the cluster id, and the service that
+ * reports on them. A separate role has one to itself, and a node runs PD, the store and the binlog on the same one.
+ */
+
+import type { Address, Env, Logger, MemoryBudget, Opened } from '../../base/index.ts';
+import { GrpcServer, IdentityGuard, type RpcSecurity } from '../../base/rpc/index.ts';
+import type { StoreNode } from '../../tikv-lite/index.ts';
+import { INTERNAL_METHODS } from '../../tikv-lite/server/index.ts';
+import { openSecurity } from '../certificates/cluster-security.ts';
+import { checkExposure, type TlsStatus } from '../certificates/exposure.ts';
+import { advertised, parseAddress, statusAddressOf } from '../cluster-options.ts';
+import type { Config } from '../config.ts';
+import { addMemberService } from '../members/member-service.ts';
+import type { OwnMember, Topics } from '../members/own-report.ts';
+import { healthFailure } from '../status/health/health-check.ts';
+import { MetricHistory } from '../status/history/metric-history.ts';
+import { exportMetric } from '../status/metric-definitions.ts';
+import { registerCertificates, registerDisk, registerMemory } from '../status/process-metrics.ts';
+import { type StatusServer, type StatusSource, startStatusServer } from '../status/status-server.ts';
+
+/** A report does not wait longer for the health check, so that the process still counts as responding. */
+const REPORT_LIMIT_MS = 500;
+
+export interface ProcessParts {
+  readonly env: Env;
+  readonly config: Config;
+  readonly log: Logger;
+  readonly memory: MemoryBudget;
+}
+
+export interface RoleServerSettings {
+  readonly addr: string;
+  readonly 'advertise-addr': string;
+  readonly 'status-port': number;
+  readonly 'data-dir': string;
+  readonly 'tikv-only'?: 'on' | 'off';
+}
+
+export interface ReportedRole extends StatusSource {
+  readonly type: OwnMember['type'];
+  /** The sections of the configuration that only this role uses. */
+  readonly tables: OwnMember['tables'];
+  readonly topics?: Topics;
+}
+
+export class RoleServer {
+  readonly process: ProcessParts;
+  readonly security: RpcSecurity | undefined;
+  readonly tlsStatus: TlsStatus;
+  readonly grpc: GrpcServer;
+  /** Calls for another cluster or another store are refused once these are set. */
+  cluster: { readonly clusterId: bigint | undefined } | undefined;
+  store: StoreNode | undefined;
+  readonly #settings: RoleServerSettings;
+  readonly #guard: IdentityGuard;
+  readonly #members: OwnMember[] = [];
+  #address: Address;
+
+  private constructor(process: ProcessParts, settings: RoleServerSettings, security: RpcSecurity | undefined) {
+    const { env, log: logger } = process;
+    this.process = process;
+    this.security = security;
+    this.#settings = settings;
+    this.#address = parseAddress(settings.addr);
+    const hosts = [this.#address.host];
+    this.tlsStatus = checkExposure({ hasTls: security !== undefined, verb: 'listens on', hosts }, logger);
+    this.#guard = new IdentityGuard({
+      own: () => ({ clusterId: this.cluster?.clusterId, storeId: this.store?.storeId }),
+      isRequired: (path) => INTERNAL_METHODS.has(path) && this.store?.store.features.has('cluster-id-headers') === true,
+      clock: env.clock,
+      logger,
+    });
+    const isTikvOnly = settings['tikv-only'] === 'on';
+    this.grpc = new GrpcServer({ security, guard: this.#guard, logger, isTikvOnly, directStreams: env.timers });
+    addMemberService(this.grpc, () => this.#members);
+  }
+
+  static async open(process: ProcessParts, settings: RoleServerSettings, opened: Opened): Promise<RoleServer> {
+    return new RoleServer(process, settings, await openSecurity(process.env, process.config, process.log, opened));
+  }
+
+  /** The address that other processes connect to. If the configured port is 0, it is known only after `listen`. */
+  get reachedAt(): string {
+    return advertised(this.#settings['advertise-addr'], this.#address);
+  }
+
+  get statusAddress(): string {
+    return statusAddressOf(this.#address, this.#settings['status-port']);
+  }
+
+  /** The options that every client of another process takes. */
+  get links(): Pick<Env, 'clock' | 'timers'> & { readonly security: RpcSecurity | undefined; readonly logger: Logger } {
+    const { env, log } = this.process;
+    return { clock: env.clock, timers: env.timers, security: this.security, logger: log };
+  }
+
+  async listen(opened: Opened): Promise<Address> {
+    this.#address = await opened.add(this.grpc, (it) => it.close()).listen(this.#address);
+    return this.#address;
+  }
+
+  /** Adds the metrics that all roles have, records them, and includes the role in the reports of this process. */
+  report(role: ReportedRole, opened: Opened): StatusSource {
+    const { env, config, memory } = this.process;
+    const { security, reachedAt: instance, statusAddress } = this;
+    const { type, metrics } = role;
+    registerDisk(metrics, env.disk, this.#settings['data-dir']);
+    registerMemory(metrics, memory);
+    registerCertificates(metrics, { cluster: security && (() => security.certificates.cert) });
+    exportMetric(metrics, 'shoal_foreign_cluster_requests', () => this.#guard.foreignRequests);
+    const history = opened.add(new MetricHistory(env), (it) => it.close());
+    history.start(metrics, () => healthFailure(role, REPORT_LIMIT_MS, () => undefined));
+    const tables = [...role.tables, 'limits', 'security', 'log'] as const;
+    const topics: Topics = { metrics: (sinceMs) => history.report(sinceMs), ...role.topics };
+    this.#members.push({ type, instance, statusAddress, config, memory, tables, topics });
+    return role;
+  }
+
+  /** Opens the HTTP status port of a process that has only this role. */
+  async openStatus(source: StatusSource, opened: Opened): Promise<StatusServer> {
+    source.metrics.collectProcessMetrics();
+    const address = { host: this.#address.host, port: this.#settings['status-port'] };
+    const status: StatusSource['status'] = () => ({ ...source.status(), ...this.tlsStatus });
+    return opened.add(await startStatusServer(address, { ...source, status }), (it) => it.close());
+  }
+}
