@@ -117,7 +117,7 @@ export class NodeStores implements StoreClient {
   }
 
   isReachable(storeId: StoreId): boolean {
-    return storeId !== this.#own.storeId && this.#others.isReachable?.(storeId) === true;
+    return storeId === this.#own.storeId || this.#others.isReachable?.(storeId) === true;
   }
 
   /** Does not close the client for the other stores. */

@@ -133,7 +133,8 @@ export function txnCommands({ kv, store, owners, logger }: TxnCommandParts) {
     commit: answering(kvrpcpb.CommitResponse, async (request: kvrpcpb.CommitRequest) => {
       const keys = keysFromBytes(request.keys);
       const { startVersion, commitVersion } = request;
-      const command = { keys, startTs: startVersion as Ts, commitTs: commitVersion as Ts };
+      const isSecondary = request.commitRole === kvrpcpb.CommitRole.Secondary;
+      const command = { keys, startTs: startVersion as Ts, commitTs: commitVersion as Ts, isSecondary };
       const done = await kv.handle(contextFromProto(request.context), 'commit', [command]);
       return done.kind === 'ok' ? { commitVersion } : { commitVersion: 0n, error: keyErrorToProto(done.error) };
     }),

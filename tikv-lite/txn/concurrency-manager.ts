@@ -8,6 +8,7 @@ import { MaxTs } from '../mvcc/max-ts.ts';
 import { CommittedTransactions } from './committed-transactions.ts';
 import { DeadlockDetector } from './deadlock.ts';
 import type { DeadlockService } from './deadlock-service.ts';
+import type { DeferredCommits } from './deferred-commits.ts';
 import { PushedTransactions } from './pushed-transactions.ts';
 
 export class ConcurrencyManager {
@@ -15,6 +16,8 @@ export class ConcurrencyManager {
   readonly deadlocks = new DeadlockDetector();
   /** Detects deadlocks across stores. */
   deadlockService: DeadlockService | undefined;
+  /** Absent where every commit is proposed at once. */
+  deferredCommits: DeferredCommits | undefined;
   readonly committed = new CommittedTransactions();
   /** Transactions of remote clients that have released their range locks. A late request of theirs is refused. */
   readonly endedRangeHolders = new CommittedTransactions();

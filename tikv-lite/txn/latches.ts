@@ -57,6 +57,12 @@ export class Latches {
   readonly #whole = new Set<LatchTicket>();
   /** Held range tickets, which do not overlap. */
   readonly #spans = new Map<LatchTicket, Span>();
+  readonly #onWait: (() => void) | undefined;
+
+  /** `onWait` is called whenever a command or a reader has to wait for a latch. */
+  constructor(onWait?: () => void) {
+    this.#onWait = onWait;
+  }
 
   isFree(key: Key): boolean {
     if (this.#spans.size > 0) this.#enterInSpan(key);
@@ -122,6 +128,7 @@ export class Latches {
       else queue.push(ticket);
     }
     if (hasRepeats) ticket.keys = [...new Set(keys)];
+    if (!ticket.isHeld) this.#onWait?.();
     return ticket;
   }
 
@@ -153,6 +160,7 @@ export class Latches {
     this.#enterInSpan(key);
     this.#takeApart(this.#wholeWith(key));
     assert(this.#owners.has(key), 'the key is latched');
+    this.#onWait?.();
     return new Promise((resolve) => {
       const watchers = this.#watchers.get(key);
       if (watchers === undefined) this.#watchers.set(key, [resolve]);

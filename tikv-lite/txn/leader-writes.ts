@@ -25,6 +25,7 @@ import { RecordCounts } from './record-counts.ts';
 import { checkKeys, epochNotMatch } from './region-checks.ts';
 import type { Done, Failed } from './region-service.ts';
 import { TableWriteTimes } from './table-write-times.ts';
+import { type CommitTarget, type DeferredCommits, mayDefer } from './deferred-commits.ts';
 
 /** One log entry holds less than 8 MiB. A larger command is split or falls back to two phases. */
 export const MAX_PROPOSAL_BYTES = 6 * 1024 * 1024;
@@ -48,6 +49,7 @@ export interface LeaderWritesParts {
   readonly locks: LockTable;
   readonly latches: Latches;
   readonly waits: LockWaits;
+  readonly deferred: DeferredCommits | undefined;
   readonly timers: Timers;
   /** The applied state, while the lock table matches it. Throws RegionError otherwise. */
   readonly read: () => KvReader;
@@ -70,7 +72,12 @@ export interface WriteHooks {
 /** What the region's statistics record of a write. */
 type WriteSummary = Pick<Changes, 'newestTs' | 'growths'>;
 
-export class LeaderWrites {
+interface WriteOptions {
+  /** No client waits for the write (`deferred-commits.ts`). */
+  readonly isDeferrable?: boolean | undefined;
+}
+
+export class LeaderWrites implements CommitTarget {
   readonly newest = new TableWriteTimes();
   readonly garbage = new GarbageDue();
   readonly counts = new RecordCounts();
@@ -179,6 +186,7 @@ export class LeaderWrites {
     keys: readonly Key[],
     command: (reader: MvccReader) => R,
     answer: (result: R) => A,
+    options?: WriteOptions,
   ): ValueOrPromise<A> {
     return this.latched(keys, (ticket) =>
       chain(this.run(ticket, command), (result) => {
@@ -187,7 +195,7 @@ export class LeaderWrites {
           this.release(ticket);
           return answer(result);
         }
-        return chain(this.write(changes, ticket), () => answer(result));
+        return chain(this.write(changes, ticket, undefined, options), () => answer(result));
       }),
     );
   }
@@ -215,9 +223,10 @@ export class LeaderWrites {
   inChunks(
     keys: readonly Key[],
     command: (reader: MvccReader, keys: readonly Key[]) => CommandResult,
+    options?: WriteOptions,
   ): ValueOrPromise<Done> {
     if (keys.length > CHUNK_KEYS) return this.#chunkByChunk(keys, CHUNK_KEYS, command);
-    const done = this.command(keys, (reader) => refuseOversize(keys, command(reader, keys)), toDoneOrOversize);
+    const done = this.command(keys, (reader) => refuseOversize(keys, command(reader, keys)), toDoneOrOversize, options);
     return chain(done, (reply) =>
       reply.kind === 'oversize' ? this.#chunkByChunk(keys, Math.ceil(keys.length / 4), command) : reply,
     );
@@ -236,7 +245,7 @@ export class LeaderWrites {
   }
 
   /** Proposes changes. Once they are applied, it updates the lock table, releases the latches and wakes waiters. */
-  write(changes: Changes, ticket: LatchTicket, hooks?: WriteHooks): ValueOrPromise<void> {
+  write(changes: Changes, ticket: LatchTicket, hooks?: WriteHooks, options?: WriteOptions): ValueOrPromise<void> {
     if (ticket.epochVersion !== this.#parts.kv.epoch.version) return this.#refuse(ticket, hooks);
     const onApplied = (): void => {
       hooks?.onApplied();
@@ -249,11 +258,22 @@ export class LeaderWrites {
       return undefined;
     }
     this.#noteProposed(changes, ticket);
+    const { deferred, waits } = this.#parts;
+    if (options?.isDeferrable === true && deferred !== undefined && waits.waiting === 0 && mayDefer(changes))
+      return this.#settle(deferred.add(this, ticket.epochVersion, changes, onApplied), ticket, hooks);
+    deferred?.flush();
     const ended =
       ticket.keys.length <= MANY_KEYS && changes.sizeBytes <= SHORT_BYTES
         ? this.#parts.timers.scheduler.beginUrgentWork()
         : undefined;
     return this.#settle(this.#proposeAll(changes, ticket, onApplied), ticket, hooks, ended);
+  }
+
+  async proposeDeferred(version: number, operations: readonly WriteOperation[], onApplied: () => void): Promise<void> {
+    const { kv, read } = this.#parts;
+    read();
+    if (version !== kv.epoch.version) throw epochNotMatch(kv);
+    await kv.propose(operations, onApplied);
   }
 
   /** Like `write`, for an entry that is applied in parts. The caller updates the lock table. */

@@ -119,6 +119,7 @@ export class LockWaits {
   /** Waits at most `timeoutMs` until the key may be free. A `holderTs` of 0 means a wait for a latch. */
   wait(key: Key, startTs: Ts, holderTs: Ts, timeoutMs: number, options: WaitOptions = {}): Promise<WaitOutcome> {
     const { range, keepsPlace = false } = options;
+    this.#concurrency.deferredCommits?.flush();
     const before = this.#takePlace(key, startTs, holderTs);
     if (this.#waiting >= this.#maxWaiting) return Promise.resolve(FULL);
     const { deadlocks } = this.#concurrency;

@@ -23,6 +23,7 @@ import type { TimestampOracle } from '../../pd/index.ts';
 import { RegionError, type RegionKv, type RegionObserver } from '../raftstore/region-kv.ts';
 import { ConcurrencyManager } from './concurrency-manager.ts';
 import { DeadlockService, type DeadlockServiceOptions } from './deadlock-service.ts';
+import { DeferredCommits } from './deferred-commits.ts';
 import type { LockTable } from './lock-table.ts';
 import type { LockWait } from './lock-waits.ts';
 import { TransactionRegion } from './transaction-region.ts';
@@ -68,6 +69,7 @@ export class RegionHost implements RegionObserver {
     this.#options = options;
     const { timers, clock, deadlocks } = options;
     this.concurrency = new ConcurrencyManager(clock);
+    this.concurrency.deferredCommits = new DeferredCommits(timers);
     if (deadlocks === undefined) return;
     const detector = this.concurrency.deadlocks;
     const isDetector = (): boolean => this.#leadsFirst();
@@ -156,6 +158,7 @@ export class RegionHost implements RegionObserver {
 
   /** Ends all waits. */
   close(): void {
+    this.concurrency.deferredCommits?.flush();
     for (const region of this.#regions.values()) region.close();
     this.deadlocks?.close();
   }
@@ -215,6 +218,7 @@ export class RegionHost implements RegionObserver {
   }
 
   beforeHandover(kv: RegionKv): Promise<void> | undefined {
+    this.concurrency.deferredCommits?.flush();
     return this.#regions.get(kv.regionId)?.persistLocks();
   }
 

@@ -34,7 +34,7 @@ import type { KvReader } from '../kv/kv-engine.ts';
 import type { Changes } from '../mvcc/changes.ts';
 import { checkSecondaryLocks } from '../mvcc/commands/check-secondary-locks.ts';
 import { type CheckTxnStatusRequest, checkTxnStatus } from '../mvcc/commands/check-txn-status.ts';
-import { type CommitRequest, commit } from '../mvcc/commands/commit.ts';
+import { type CommandResult, type CommitRequest, commit } from '../mvcc/commands/commit.ts';
 import { type FlushRequest, prewriteOfFlush } from '../mvcc/commands/flush.ts';
 import { type IngestRequest, ingest, ingestEven } from '../mvcc/commands/ingest.ts';
 import {
@@ -109,7 +109,7 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
   readonly shortcuts: RegionShortcuts | undefined;
   readonly #kv: RegionKv;
   readonly #concurrency: ConcurrencyManager;
-  readonly #latches = new Latches();
+  readonly #latches = new Latches(() => this.#concurrency.deferredCommits?.flush());
   readonly #locks: LockTable;
   readonly #rangeTable: RangeLockTable;
   readonly #ranges: LeaderRangeLocks;
@@ -170,6 +170,7 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
       waits: this.#waits,
       timers: this.#timers,
       read: () => this.#read(),
+      deferred: parts.concurrency.deferredCommits,
       storeFailed: (error) => {
         this.#failure = error;
       },
@@ -619,7 +620,8 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
 
   commit(request: CommitRequest): ValueOrPromise<Done> {
     if (request.from !== undefined) this.#locks.stored.begin(request.startTs, request.from);
-    const done = this.#writes.inChunks(request.keys, (reader, keys) => commit(reader, { ...request, keys }));
+    const run = (reader: MvccReader, keys: readonly Key[]): CommandResult => commit(reader, { ...request, keys });
+    const done = this.#writes.inChunks(request.keys, run, { isDeferrable: request.isSecondary });
     return chain(done, (reply) => {
       if (reply.kind !== 'ok') return reply;
       this.#concurrency.committed.add(request.startTs);

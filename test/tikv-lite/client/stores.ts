@@ -274,6 +274,14 @@ export class Stores {
     return { wire, storage: openClusterStorage({ pd, stores: wire, clock, timers, random, isTikv }) };
   }
 
+  /** Returns a client that runs in the process of a store, and ends with it. */
+  nodeClient(storeId: StoreId): Client {
+    const wire = new WireStores(this);
+    const { clock, timers, random } = this.cluster.node(storeId).machine;
+    const ownStore = this.service(storeId) as StoreKvService;
+    return { wire, storage: openClusterStorage({ pd: this.pd, stores: wire, ownStore, clock, timers, random }) };
+  }
+
   /** Starts GC on every store. The returned function counts the removed records. */
   collect(): () => number {
     const { pd } = this;

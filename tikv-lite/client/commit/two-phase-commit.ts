@@ -251,12 +251,14 @@ export class TwoPhaseCommit implements HeartBeatSender {
   #commitAll(commitTs: Ts): Promise<void> {
     const { startTs } = this.#state.committing;
     const backOff = newBackOff(this.#state.context, MAX_COMMIT_BACK_OFF_MS);
+    const { many, context } = this.#state;
+    // A large transaction commits batch after batch, so a delay would add up.
+    const isSecondary = many === undefined && context.router.isRemote && !context.isTikv;
     const commit = (keys: readonly Key[], told?: Pick<CommitRequest, 'known' | 'from'>): Promise<void> =>
       forEachRegion(this.#state.context, keys, backOff, (region, group) =>
-        region.commit({ keys: group, startTs, commitTs, ...told }),
+        region.commit({ keys: group, startTs, commitTs, isSecondary, ...told }),
       );
-    const many = this.#state.many;
-    if (many === undefined) return this.#lastOfAll(inKeyBatches(this.#state.context, this.#keys(), commit));
+    if (many === undefined) return this.#lastOfAll(inKeyBatches(context, this.#keys(), commit));
     const { garbage, router } = this.#state.context;
     const commitPiece = ({ start, end, from }: Piece): Promise<void> => {
       if (router.trustsHints !== true || garbage.safePoint >= commitTs) return commit(many.keys(start, end));

@@ -15,6 +15,8 @@ export interface CommitRequest {
   readonly keys: readonly Key[];
   readonly startTs: Ts;
   readonly commitTs: Ts;
+  /** The transaction is committed already, and its client does not wait for this request. */
+  readonly isSecondary?: boolean | undefined;
   /**
    * The transaction's mutations, so that its locks need not be read. Only within one process, when the transaction is
    * committed and no later commit has been garbage-collected.

@@ -147,12 +147,12 @@ const calls: { readonly [M in RegionMethod]: WireCall<M> } = {
 
   commit: call<'commit', 'commit'>(
     'commit',
-    (context, { keys, startTs, commitTs }) => ({
+    (context, { keys, startTs, commitTs, isSecondary }) => ({
       context: contextToProto(context),
       startVersion: startTs,
       keys: keys.map(keyToBytes),
       commitVersion: commitTs,
-      commitRole: kvrpcpb.CommitRole.Unknown,
+      commitRole: isSecondary === true ? kvrpcpb.CommitRole.Secondary : kvrpcpb.CommitRole.Unknown,
       primaryKey: NO_BYTES,
       useAsyncCommit: false,
       isTxnFile: false,
