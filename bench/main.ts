@@ -21,6 +21,7 @@ import { runLoad } from './load/main.ts';
 import { runMigrate } from './migrate/main.ts';
 import { runNeighbours } from './neighbours/main.ts';
 import { runOltp } from './oltp/main.ts';
+import { runSteady } from './oltp/steady.ts';
 import { runRaft } from './raft/main.ts';
 import { runReplicaBench } from './replica/main.ts';
 import { runReplication } from './replication/main.ts';
@@ -62,6 +63,7 @@ const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<n
   'scale-out': runScaleOut,
   statements: runStatements,
   'schema-changes': runSchemaChanges,
+  steady: runSteady,
   tikv: runTikv,
   timestamps: runTimestampsBench,
   tpcc: runTpcc,

@@ -1,115 +1,167 @@
 /**
- * The CPU time per transaction of a playground (three PD members, three stores, two gateways and a binlog node) beside
- * that of `shoal start`, summed over all processes, and the CPU time that each uses when it is idle.
+ * What a transaction costs in a cluster beside `shoal start`: the CPU time and the write calls of all processes, and the
+ * Raft entries and log syncs of all stores. The deployments take turns after a warm-up, in which V8 compiles the code and
+ * PD moves the leaders. The single server and MySQL always keep the table in one piece and all clients on one server.
  */
 
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import { PlaygroundProcess } from '../../test/support/playground-process.ts';
-import { startServer } from '../../test/support/server-process.ts';
-import { connectToEmpty, median } from '../oltp/side-by-side.ts';
-import { type Load, prepare, run, type Target } from '../oltp/sysbench.ts';
+import { Opened } from '../../base/index.ts';
+import { connect, connectToEmpty, median } from '../oltp/side-by-side.ts';
+import { prepare, run, type Target } from '../oltp/sysbench.ts';
 import { DATABASE, GoTpc } from '../tpcc/go-tpc.ts';
+import { CLUSTERS, type Deployment, openSingle } from './deployments.ts';
 import { type Costs, costsOf, total } from './process-costs.ts';
 
-const SCRIPTS = ['oltp_point_select', 'oltp_read_only', 'oltp_read_write', 'oltp_insert'];
-const TPCC_TRANSACTIONS = 2000;
-const IDLE_SECONDS = 20;
+/** go-tpc runs for a number of transactions, and gets this many for each second of a round. */
+const TPCC_TRANSACTIONS_PER_SECOND = 100;
+const REGIONS = 30;
 
 export interface CostOptions {
-  readonly threads: number;
+  /** Names from `CLUSTERS`. */
+  readonly clusters: readonly string[];
+  readonly threads: readonly number[];
+  readonly warmUpSeconds: number;
   readonly seconds: number;
   readonly rounds: number;
   readonly rows: number;
-  /** Only the workloads whose names contain this text run. */
-  readonly only: string;
-}
-
-interface Deployment {
-  readonly target: Target;
-  readonly pids: ReadonlyMap<string, number | undefined>;
+  /** Only the workloads whose names match run. */
+  readonly only: RegExp;
 }
 
 interface Workload {
   readonly name: string;
-  setUp?(target: Target): Promise<void>;
+  setUp?(deployment: Deployment): Promise<void>;
   /** Returns the number of transactions, or of seconds when idle. */
-  run(target: Target): Promise<number>;
+  run(deployment: Deployment, seconds: number): Promise<number>;
+}
+
+/** Everything but `perSecond` is for one transaction. */
+interface Round {
+  readonly perSecond: number;
+  readonly byProcess: Costs;
+  readonly writeCalls: number;
+  /** An entry counts once, although each replica applies it. */
+  readonly raftEntries: number;
+  readonly logSyncs: number;
 }
 
 export interface CostReport {
   readonly name: string;
-  readonly singleMicros: number;
-  readonly clusterMicros: number;
-  readonly byProcess: Costs;
+  /** For each deployment, the round with the median CPU time relative to the single server. */
+  readonly deployments: readonly (Round & { readonly name: string; readonly ratio: number })[];
 }
 
-function workloadsOf(load: Load): readonly Workload[] {
-  let tpc: GoTpc | undefined;
-  const installed = async (): Promise<GoTpc> => (tpc ??= await GoTpc.install(1, 4));
-  return [
-    { name: 'idle', run: () => delay(IDLE_SECONDS * 1000, IDLE_SECONDS) },
-    ...SCRIPTS.map((name) => ({
-      name,
-      run: async (target: Target) => (await run(name, target, load)).transactionsPerSecond * load.seconds,
-    })),
-    {
-      name: 'tpcc',
-      async setUp(target) {
-        await (await connectToEmpty(target, DATABASE)).end();
-        await (await installed()).load(target);
+function targetOf({ name, ports }: Deployment): Target {
+  return { name, host: '127.0.0.1', port: ports[0] ?? 0, pid: undefined };
+}
+
+async function splitTable(deployment: Deployment, rows: number): Promise<void> {
+  if (deployment.storePorts.length < 2) return;
+  const connection = await connect(targetOf(deployment));
+  await connection.query(`SPLIT TABLE sbtest.sbtest1 BETWEEN (0) AND (${rows}) REGIONS ${REGIONS}`);
+  await connection.end();
+}
+
+/** The order matters, because a table that was split stays so. */
+function workloadsOf({ threads: threadCounts, rows: tableSize }: CostOptions): readonly Workload[] {
+  const sysbench = (script: string, clients: 'one' | 'all', isSplit = false): readonly Workload[] =>
+    threadCounts.map((threads) => ({
+      name: `${script}, ${threads} threads on ${clients}${isSplit ? `, ${REGIONS} regions` : ''}`,
+      ...(isSplit && { setUp: (deployment: Deployment) => splitTable(deployment, tableSize) }),
+      async run(deployment, seconds) {
+        const target = { ...targetOf(deployment), ...(clients === 'all' && { ports: deployment.ports }) };
+        const load = { threads, seconds, tableSize, preparedStatements: true, isUniform: true };
+        return (await run(script, target, load)).transactionsPerSecond * seconds;
       },
-      run: async (target) => (await installed()).run(target, TPCC_TRANSACTIONS),
+    }));
+  const tpc = (): Promise<GoTpc> => GoTpc.install(1, 4);
+  return [
+    { name: 'idle', run: (_, seconds) => delay(seconds * 1000, seconds) },
+    ...['oltp_point_select', 'oltp_read_only', 'oltp_read_write'].flatMap((script) => sysbench(script, 'one')),
+    {
+      name: 'tpcc, 4 threads on one',
+      async setUp(deployment) {
+        await (await connectToEmpty(targetOf(deployment), DATABASE)).end();
+        await (await tpc()).load(targetOf(deployment));
+      },
+      run: async (deployment, seconds) => (await tpc()).run(targetOf(deployment), TPCC_TRANSACTIONS_PER_SECOND * seconds),
     },
+    ...sysbench('oltp_read_write', 'all'),
+    ...sysbench('oltp_insert', 'one'),
+    ...sysbench('oltp_read_write', 'one', true),
+    ...sysbench('oltp_read_write', 'all', true),
   ];
 }
 
-function measure({ target, pids }: Deployment, workload: Workload): Promise<Costs> {
-  return costsOf(pids, () => workload.run(target));
+/** Returns the numbers of write calls, Raft entries and log syncs so far. */
+async function countsOf({ pids, storePorts }: Deployment): Promise<readonly number[]> {
+  const sum = (texts: readonly string[], pattern: RegExp): number =>
+    texts.reduce((count, text) => count + Number(pattern.exec(text)?.[1]), 0);
+  const io = [...pids.values()].map((pid) => readFileSync(`/proc/${pid}/io`, 'latin1'));
+  const pages = storePorts.map(async (port) => (await fetch(`http://127.0.0.1:${port}/metrics`)).text());
+  const metrics = await Promise.all(pages);
+  const entries = sum(metrics, /^shoal_raft_applied_entries (\d+)/m) / Math.max(1, storePorts.length);
+  return [sum(io, /syscw: (\d+)/), entries, sum(metrics, /^shoal_raft_log_writes (\d+)/m)];
 }
 
-/** The first round warms both up, and is not counted. */
-async function compare(single: Deployment, cluster: Deployment, work: Workload, count: number): Promise<CostReport> {
-  for (const { target } of [single, cluster]) await work.setUp?.(target);
-  const rounds: (readonly [Costs, Costs])[] = [];
-  while (rounds.length <= count) rounds.push([await measure(single, work), await measure(cluster, work)]);
-  rounds.shift();
-  const clusterMicros = median(rounds.map(([, costs]) => total(costs)));
-  const byProcess = rounds.find(([, costs]) => total(costs) === clusterMicros)?.[1] ?? {};
-  return { name: work.name, singleMicros: median(rounds.map(([costs]) => total(costs))), clusterMicros, byProcess };
+async function measure(deployment: Deployment, workload: Workload, seconds: number): Promise<Round> {
+  const before = await countsOf(deployment);
+  let [count, perSecond] = [0, 0];
+  const byProcess = await costsOf(deployment.pids, async () => {
+    const startedAt = performance.now();
+    count = await workload.run(deployment, seconds);
+    perSecond = (1000 * count) / (performance.now() - startedAt);
+    await deployment.catchUp?.();
+    return count;
+  });
+  const each = (await countsOf(deployment)).map((after, at) => (after - before[at]!) / count);
+  const [writeCalls = 0, raftEntries = 0, logSyncs = 0] = each;
+  return { perSecond, byProcess, writeCalls, raftEntries, logSyncs };
+}
+
+/** The first deployment is the single server. */
+async function compare(all: readonly Deployment[], workload: Workload, options: CostOptions): Promise<CostReport> {
+  for (const deployment of all) {
+    await workload.setUp?.(deployment);
+    // MySQL compiles nothing and moves nothing.
+    await measure(deployment, workload, deployment.storePorts.length > 0 ? options.warmUpSeconds : options.seconds);
+  }
+  const rounds = all.map((): Round[] => []);
+  for (let round = 0; round < options.rounds; round++)
+    for (const [at, deployment] of all.entries()) rounds[at]!.push(await measure(deployment, workload, options.seconds));
+  const deployments = all.map(({ name }, at) => {
+    const ratios = rounds[at]!.map(({ byProcess }, round) => total(byProcess) / total(rounds[0]![round]!.byProcess));
+    const ratio = median(ratios);
+    return { name, ratio, ...rounds[at]![ratios.lastIndexOf(ratio)]! };
+  });
+  return { name: workload.name, deployments };
 }
 
 export async function benchCosts(options: CostOptions, report: (result: CostReport) => void): Promise<void> {
-  const { threads, seconds, rounds, rows: tableSize, only } = options;
-  const load: Load = { threads, seconds, tableSize, preparedStatements: true };
-  const directory = await mkdtemp(join(tmpdir(), 'shoal-costs-'));
-  const playground = await PlaygroundProcess.start(['--data-dir', directory]);
-  const server = await startServer();
+  const opened = new Opened();
   try {
-    const { host, port } = playground.part('sql-1');
-    const cluster: Deployment = {
-      target: { name: 'the cluster', host, port, pid: undefined },
-      pids: new Map(playground.parts.map(({ name, pid }) => [name, pid])),
-    };
-    const single: Deployment = {
-      target: { name: 'one process', host: server.host, port: server.sqlPort, pid: undefined },
-      pids: new Map([['shoal', server.child.pid]]),
-    };
-    for (const { target } of [single, cluster]) await prepare(target, load);
-    for (const workload of workloadsOf(load).filter(({ name }) => name.includes(only)))
-      report(await compare(single, cluster, workload, workload.name === 'idle' ? 1 : rounds));
+    const deployments = [await openSingle(opened)];
+    for (const name of options.clusters) {
+      const open = CLUSTERS[name];
+      if (open === undefined) throw new Error(`--clusters: ${name} is not one of ${Object.keys(CLUSTERS).join(', ')}`);
+      deployments.push(await open(opened));
+    }
+    const load = { threads: 1, seconds: 0, tableSize: options.rows, preparedStatements: true };
+    for (const deployment of deployments) await prepare(targetOf(deployment), load);
+    for (const workload of workloadsOf(options).filter(({ name }) => options.only.test(name)))
+      report(await compare(deployments, workload, options));
   } finally {
-    await server.stop();
-    await playground.end('SIGTERM');
-    await rm(directory, { recursive: true, force: true });
+    await opened.close();
   }
 }
 
-export function printCosts({ name, singleMicros, clusterMicros, byProcess }: CostReport): void {
-  const unit = name === 'idle' ? 'µs per second' : 'µs';
-  const totals = `one process ${singleMicros.toFixed(0)} ${unit}, cluster ${clusterMicros.toFixed(0)}`;
-  const each = Object.entries(byProcess).map(([process, micros]) => `${process} ${micros.toFixed(0)}`);
-  console.log(`${name.padEnd(18)} ${(clusterMicros / singleMicros).toFixed(1)}×: ${totals} (${each.join(', ')})`);
+export function printCosts({ name: workload, deployments }: CostReport): void {
+  console.log(workload);
+  for (const { name, ratio, perSecond, byProcess, writeCalls, raftEntries, logSyncs } of deployments) {
+    const cost = `${ratio.toFixed(2)}×, ${total(byProcess).toFixed(0)} µs, ${perSecond.toFixed(0)}/s`;
+    const counts = `${writeCalls.toFixed(1)} write calls, ${raftEntries.toFixed(1)} entries, ${logSyncs.toFixed(1)} syncs`;
+    const each = Object.entries(byProcess).map(([process, micros]) => `${process} ${micros.toFixed(0)}`);
+    console.log(`  ${name.padEnd(20)} ${cost}; ${counts} (${each.join(', ')})`);
+  }
 }

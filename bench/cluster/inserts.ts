@@ -32,7 +32,7 @@ interface Contender {
 
 interface Measured {
   readonly perSecond: number;
-  readonly p95Ms: number;
+  readonly p99Ms: number;
   /** CPU microseconds per committed insert, by process. */
   readonly cpu: Readonly<Record<string, number>>;
 }
@@ -82,12 +82,12 @@ async function prepareTarget(target: Target, load: Load): Promise<void> {
 
 async function measure({ target, pids }: Contender, load: Load): Promise<Measured> {
   const before = new Map([...pids].map(([name, pid]) => [name, cpuMicros(pid) ?? 0]));
-  const { transactionsPerSecond, p95Ms } = await run('oltp_insert', target, load);
+  const { transactionsPerSecond, p99Ms } = await run('oltp_insert', target, load);
   const count = Math.max(1, transactionsPerSecond * load.seconds);
   const cpu = Object.fromEntries(
     [...pids].map(([name, pid]) => [name, ((cpuMicros(pid) ?? 0) - (before.get(name) ?? 0)) / count]),
   );
-  return { perSecond: transactionsPerSecond, p95Ms, cpu };
+  return { perSecond: transactionsPerSecond, p99Ms, cpu };
 }
 
 function medianOf(measured: readonly Measured[]): Measured {
@@ -132,9 +132,9 @@ export async function benchInserts(options: InsertOptions): Promise<InsertReport
 }
 
 export function printInserts(report: InsertReport): void {
-  const line = (name: string, { perSecond, p95Ms, cpu }: Measured): string => {
+  const line = (name: string, { perSecond, p99Ms, cpu }: Measured): string => {
     const each = Object.entries(cpu).map(([process, micros]) => `${process} ${micros.toFixed(0)}`);
-    return `${name.padEnd(14)} ${perSecond.toFixed(0).padStart(6)} inserts/s, 95 % in ${p95Ms.toFixed(1)} ms, CPU µs each: ${each.join(', ')}`;
+    return `${name.padEnd(14)} ${perSecond.toFixed(0).padStart(6)} inserts/s, p99 ${p99Ms.toFixed(1)} ms, CPU µs each: ${each.join(', ')}`;
   };
   console.log(line('three stores', report.threeReplicas));
   console.log(line('one store', report.oneReplica));

@@ -1,9 +1,10 @@
 /**
  * `npm run bench -- cluster [costs|inserts|failover|cut|pd|splits] [--json] [--seconds 6] [--rounds 3] [--threads 16] [--rows 10000] [--kills 5] [--stores 3]
- *                           [--regions 400] [--only WORD] [--profile DIR]`
+ *                           [--regions 400] [--only PATTERN] [--clusters nodes,roles,mysql] [--warm-up 30] [--profile DIR]`
  *
  * Measures the CPU cost of a cluster, the cost of replication and the failover time, with all processes on this machine. `--profile` writes a CPU
- * profile of each cluster process to DIR.
+ * profile of each cluster process to DIR. `costs` takes a list of thread counts, and its defaults are `--threads 8,64
+ * --rows 100000`.
  */
 
 import { parseArgs } from 'node:util';
@@ -21,15 +22,17 @@ const FAULTS = [
 ] as const;
 
 export async function runClusterBench(argv: readonly string[]): Promise<number> {
-  const { values: flags, positionals } = parseArgs({
+  const { values: given, positionals } = parseArgs({
     args: [...argv],
     allowPositionals: true,
     options: {
       json: { type: 'boolean', default: false },
       seconds: { type: 'string', default: '6' },
       rounds: { type: 'string', default: '3' },
-      threads: { type: 'string', default: '16' },
-      rows: { type: 'string', default: '10000' },
+      threads: { type: 'string' },
+      rows: { type: 'string' },
+      clusters: { type: 'string', default: 'nodes,roles,mysql' },
+      'warm-up': { type: 'string', default: '30' },
       stores: { type: 'string', default: '3' },
       kills: { type: 'string', default: '5' },
       regions: { type: 'string', default: '400' },
@@ -38,11 +41,19 @@ export async function runClusterBench(argv: readonly string[]): Promise<number> 
     },
   });
   const parts = positionals.length === 0 ? ['costs', 'inserts', 'failover', 'cut', 'pd', 'splits'] : positionals;
+  const flags = { threads: '16', rows: '10000', ...given };
   const { profile } = flags;
   if (parts.includes('costs')) {
-    const [threads, seconds, rounds, rows] = [flags.threads, flags.seconds, flags.rounds, flags.rows];
     await benchCosts(
-      { threads: +threads, seconds: +seconds, rounds: +rounds, rows: +rows, only: flags.only },
+      {
+        clusters: flags.clusters.split(','),
+        threads: (given.threads ?? '8,64').split(',').map(Number),
+        warmUpSeconds: Number(flags['warm-up']),
+        seconds: Number(flags.seconds),
+        rounds: Number(flags.rounds),
+        rows: Number(given.rows ?? 100_000),
+        only: new RegExp(flags.only),
+      },
       flags.json ? (report) => console.log(JSON.stringify(report)) : printCosts,
     );
   }

@@ -7,6 +7,8 @@ export interface Target {
   readonly name: string;
   readonly host: string;
   readonly port: number;
+  /** If given, sysbench spreads its connections over these ports instead. */
+  readonly ports?: readonly number[];
   /** The server's process id, used to read its CPU time. Undefined if unknown. */
   readonly pid: number | undefined;
 }
@@ -18,12 +20,14 @@ export interface Load {
   readonly preparedStatements: boolean;
   /** By default, sysbench sends most accesses to 1% of the rows. */
   readonly isUniform?: boolean;
+  /** Transactions per second. By default, each thread starts the next one at once. */
+  readonly rate?: number;
 }
 
 export interface Report {
   readonly transactionsPerSecond: number;
   readonly queriesPerSecond: number;
-  readonly p95Ms: number;
+  readonly p99Ms: number;
   /** Errors that sysbench ignores and retries (deadlocks, lock waits). */
   readonly ignoredErrors: number;
   readonly reconnects: number;
@@ -38,14 +42,16 @@ function commonArguments(target: Target, load: Load, database = DATABASE): strin
   return [
     '--db-driver=mysql',
     `--mysql-host=${target.host}`,
-    `--mysql-port=${target.port}`,
+    `--mysql-port=${target.ports?.join(',') ?? target.port}`,
     '--mysql-user=root',
     `--mysql-db=${database}`,
     '--tables=1',
+    '--percentile=99',
     `--table-size=${load.tableSize}`,
     `--threads=${load.threads}`,
     `--time=${load.seconds}`,
     `--db-ps-mode=${load.preparedStatements ? 'auto' : 'disable'}`,
+    `--rate=${load.rate ?? 0}`,
     ...(load.isUniform === true ? ['--rand-type=uniform'] : []),
   ];
 }
@@ -104,7 +110,7 @@ export async function run(script: string, target: Target, load: Load): Promise<R
   return {
     transactionsPerSecond: figure(output, /transactions:\s+\d+\s+\(([\d.]+) per sec/, 'transactions'),
     queriesPerSecond: figure(output, /queries:\s+\d+\s+\(([\d.]+) per sec/, 'queries'),
-    p95Ms: figure(output, /95th percentile:\s+([\d.]+)/, '95th percentile'),
+    p99Ms: figure(output, /99th percentile:\s+([\d.]+)/, '99th percentile'),
     ignoredErrors: figure(output, /ignored errors:\s+(\d+)/, 'ignored errors'),
     reconnects: figure(output, /reconnects:\s+(\d+)/, 'reconnects'),
   };
