@@ -85,7 +85,8 @@ function workloadsOf({ threads: threadCounts, rows: tableSize }: CostOptions): r
         await (await connectToEmpty(targetOf(deployment), DATABASE)).end();
         await (await tpc()).load(targetOf(deployment));
       },
-      run: async (deployment, seconds) => (await tpc()).run(targetOf(deployment), TPCC_TRANSACTIONS_PER_SECOND * seconds),
+      run: async (deployment, seconds) =>
+        (await tpc()).run(targetOf(deployment), TPCC_TRANSACTIONS_PER_SECOND * seconds),
     },
     ...sysbench('oltp_read_write', 'all'),
     ...sysbench('oltp_insert', 'one'),
@@ -129,7 +130,8 @@ async function compare(all: readonly Deployment[], workload: Workload, options: 
   }
   const rounds = all.map((): Round[] => []);
   for (let round = 0; round < options.rounds; round++)
-    for (const [at, deployment] of all.entries()) rounds[at]!.push(await measure(deployment, workload, options.seconds));
+    for (const [at, deployment] of all.entries())
+      rounds[at]!.push(await measure(deployment, workload, options.seconds));
   const deployments = all.map(({ name }, at) => {
     const ratios = rounds[at]!.map(({ byProcess }, round) => total(byProcess) / total(rounds[0]![round]!.byProcess));
     const ratio = median(ratios);

@@ -86,7 +86,13 @@ async function openMySql(opened: Opened): Promise<Deployment> {
     const [[executed]] = await source.sql.query<RowDataPacket[]>('SELECT @@gtid_executed AS gtids');
     for (const { sql } of replicas) await sql.query('DO WAIT_FOR_EXECUTED_GTID_SET(?)', [executed?.['gtids']]);
   };
-  return { name: `MySQL ×3, ${isSemisync ? 'semisync' : 'async'}`, ports: [source.port], pids, storePorts: [], catchUp };
+  return {
+    name: `MySQL ×3, ${isSemisync ? 'semisync' : 'async'}`,
+    ports: [source.port],
+    pids,
+    storePorts: [],
+    catchUp,
+  };
 }
 
 export const CLUSTERS: Readonly<Record<string, (opened: Opened) => Promise<Deployment>>> = {

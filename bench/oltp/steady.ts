@@ -50,7 +50,14 @@ export async function runSteady(argv: readonly string[]): Promise<number> {
       const report = await run('oltp_read_write', target, { ...load, rate: Number(flags.rate) });
       const cost = ((cpuMicros(pid) ?? Number.NaN) - before) / (report.transactionsPerSecond * load.seconds);
       const disk = ['kv', 'raft'].map((name) => folderMb(join(server.dataDirectory, name)));
-      const figures = [minute, report.transactionsPerSecond, report.p99Ms, cost, residentMb(pid) ?? Number.NaN, ...disk];
+      const figures = [
+        minute,
+        report.transactionsPerSecond,
+        report.p99Ms,
+        cost,
+        residentMb(pid) ?? Number.NaN,
+        ...disk,
+      ];
       print(figures.map((figure) => figure.toFixed(0)));
     }
   } finally {

@@ -17,6 +17,7 @@ import type { PessimisticLockResult } from '../mvcc/commands/pessimistic-lock.ts
 import { fetchNewest } from '../mvcc/read.ts';
 import { MANY_KEYS, type MvccReader, type NewestRecords, runCommand } from '../mvcc/reader.ts';
 import { type EntryParts, RegionError, type RegionKv } from '../raftstore/region-kv.ts';
+import { type CommitTarget, type DeferredCommits, mayDefer } from './deferred-commits.ts';
 import { GarbageDue } from './garbage-due.ts';
 import type { Latches, LatchTicket } from './latches.ts';
 import type { LockTable } from './lock-table.ts';
@@ -25,7 +26,6 @@ import { RecordCounts } from './record-counts.ts';
 import { checkKeys, epochNotMatch } from './region-checks.ts';
 import type { Done, Failed } from './region-service.ts';
 import { TableWriteTimes } from './table-write-times.ts';
-import { type CommitTarget, type DeferredCommits, mayDefer } from './deferred-commits.ts';
 
 /** One log entry holds less than 8 MiB. A larger command is split or falls back to two phases. */
 export const MAX_PROPOSAL_BYTES = 6 * 1024 * 1024;

@@ -113,7 +113,8 @@ test('who asks for a timestamp while the client is closed, or after, is refused'
   const { client } = await serve(context);
   const asked = [Promise.resolve(client.getTs()), client.getTs()];
   await client.close();
-  for (const one of [...asked, Promise.resolve(client.getTs())]) await assert.rejects(one, { name: 'PdError', kind: 'unavailable' });
+  for (const one of [...asked, Promise.resolve(client.getTs())])
+    await assert.rejects(async () => one, { name: 'PdError', kind: 'unavailable' });
   await new Promise(setImmediate);
 });
 

@@ -58,7 +58,8 @@ export async function openRegions(
   const router: RegionRouter = !options.overWire
     ? local
     : {
-        isRemote: true, prefersBatches: true,
+        isRemote: true,
+        prefersBatches: true,
         locate: (key) => chain(local.locate(key), (region) => overWire(region)),
         failed: () => undefined,
       };

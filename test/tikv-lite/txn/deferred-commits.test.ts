@@ -21,7 +21,10 @@ async function withDeferredCommits(seed: number) {
     const mutations = [{ op: 'put' as const, key: keyOf(key), value: bytes(`new ${key}`) }];
     const times = { startTs, forUpdateTs: NO_TS, minCommitTs: NO_TS, maxCommitTs: NO_TS };
     const request = { ...times, mutations, primary: keyOf(key), lockTtlMs: 3000, txnSize: 1, secondaries: [] };
-    await stores.host(LEADER).floor(keyOf(key))!.prewrite({ ...request, tryOnePc: false, isRetryRequest: false });
+    await stores
+      .host(LEADER)
+      .floor(keyOf(key))!
+      .prewrite({ ...request, tryOnePc: false, isRetryRequest: false });
     return startTs;
   };
   const starts = await world.settle(Promise.all(KEYS.map(prewrite)));
@@ -32,9 +35,14 @@ async function withDeferredCommits(seed: number) {
   const commitTs = await stores.now(storage);
   const region = stores.host(LEADER).floor(keyOf('a'))!;
   const commits = Promise.all(
-    KEYS.map(async (key, at) => region.commit({ keys: [keyOf(key)], startTs: starts[at]!, commitTs, isSecondary: true })),
+    KEYS.map(async (key, at) =>
+      region.commit({ keys: [keyOf(key)], startTs: starts[at]!, commitTs, isSecondary: true }),
+    ),
   );
-  const spent = () => ({ entries: peer.appliedIndex - before.index, syncs: store.statistics.logWrites - before.logWrites });
+  const spent = () => ({
+    entries: peer.appliedIndex - before.index,
+    syncs: store.statistics.logWrites - before.logWrites,
+  });
   return { stores, world, storage, peer, region, starts, commits, prewrite, spent };
 }
 
