@@ -5,7 +5,7 @@
  * request id, and would be ambiguous while two parts of one region are registered.
  */
 
-import { keyToBytes, NO_TS, type RegionId, type StoreId, type Ts } from '../../base/index.ts';
+import { keyToBytes, NO_TS, PeriodicTask, type RegionId, type StoreId, type Ts } from '../../base/index.ts';
 import { cdcpb, type GrpcChannel, kvrpcpb, type MessageStream, RpcError } from '../../base/rpc/index.ts';
 import type { PdClient } from '../../pd/index.ts';
 import type { ClusterStorage } from '../client/cluster-storage.ts';
@@ -56,6 +56,8 @@ interface Asked {
   readonly wireId: bigint;
 }
 
+const PING_MS = 1000;
+
 const NO_REQUEST: Omit<cdcpb.ChangeDataRequest, 'header'> = {
   regionId: 0n,
   checkpointTs: 0n,
@@ -83,6 +85,8 @@ class GrpcFeedStream implements FeedStream {
   #stream: Stream | undefined;
   /** Requests queued until the connection is open. */
   #unsent: cdcpb.ChangeDataRequest[] = [];
+  /** A direct stream notices a dead store only after it has sent something. */
+  readonly #pings: PeriodicTask;
   #isClosed = false;
 
   constructor(options: GrpcFeedOptions, storeId: StoreId, follower: FeedSubscriber) {
@@ -91,6 +95,8 @@ class GrpcFeedStream implements FeedStream {
     this.#options = options;
     this.#storeId = storeId;
     this.#follower = follower;
+    const round = (): void => this.#notify([], { hurry: false });
+    this.#pings = new PeriodicTask({ timers: options.timers, intervalMs: PING_MS, round });
     this.#open(options, storeId).catch((error: unknown) => this.#lose(error));
   }
 
@@ -138,18 +144,19 @@ class GrpcFeedStream implements FeedStream {
     this.#notify([cdcpb.TxnStatus.create(transaction)]);
   }
 
-  #notify(txnStatus: cdcpb.TxnStatus[]): void {
+  #notify(txnStatus: cdcpb.TxnStatus[], { hurry = true } = {}): void {
     // TiKV panics when it receives this request.
     if (this.#stream === undefined || this.#options.storage.isTikv) return;
     const request: cdcpb.ChangeDataRequest['request'] = {
       $case: 'notifyTxnStatus',
-      value: { txnStatus, hurry: true },
+      value: { txnStatus, hurry },
     };
     this.#send({ ...NO_REQUEST, header: this.#header, request });
   }
 
   close(): void {
     this.#isClosed = true;
+    this.#pings.close();
     this.#stream?.cancel();
     this.#channel?.close();
   }
@@ -166,7 +173,8 @@ class GrpcFeedStream implements FeedStream {
     const client = this.#channel.client(cdcpb.ChangeDataDefinition);
     const stream = this.#options.storage.isTikv
       ? client.eventFeedV2({ features: 'stream-multiplexing' })
-      : client.eventFeed();
+      : this.#channel.directCall(cdcpb.ChangeDataDefinition, 'eventFeed', options.timers);
+    if (!this.#options.storage.isTikv) this.#pings.start();
     this.#stream = stream;
     stream.onMessage((message) => this.#receive(stream, message));
     stream.onClose((error) => this.#lose(error ?? new Error('the store ended the stream')));
