@@ -37,6 +37,8 @@ import { SnapshotReader } from './snapshot.ts';
 import {
   type Checkpoint,
   type CommitBound,
+  type DagSelect,
+  type DagStream,
   type EarlierWrite,
   type LockAhead,
   type LockOptions,
@@ -170,6 +172,10 @@ export class ClientTransaction implements Transaction {
 
   countRecords(table: TableId): RecordCount | undefined {
     return this.#reader.countRecords(table);
+  }
+
+  select(request: DagSelect): DagStream | undefined {
+    return this.#reader.select(request);
   }
 
   currentReader(forUpdateTs: Ts): Reader {

@@ -30,7 +30,9 @@ for (const overWire of [false, true]) {
       return found;
     };
     await ways.pushed.query('begin');
+    const pages = ways.pushedPages;
     const before = await answers();
+    assert.ok(ways.pushedPages > pages, 'a transaction without writes pushes its queries down');
     await ways.pushed.query('insert into t values (100, 2), (101, 9)');
     await ways.pushed.query('delete from t where a < 3');
     assert.deepEqual(await answers(), [

@@ -121,6 +121,11 @@ export class TwoWays {
     return new TwoWays(plain, pushed, [whole, parts]);
   }
 
+  /** The number of pages that the regions have computed. */
+  get pushedPages(): number {
+    return this.#storages[1]!.pushdownCounts.evaluated;
+  }
+
   /** Both answers as comparable values: columns, rows, warnings, or the error. */
   async both(text: string): Promise<readonly [unknown, unknown]> {
     return [await outcome(this.plain, text), await outcome(this.pushed, text)];
