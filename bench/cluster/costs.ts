@@ -72,7 +72,7 @@ function workloadsOf({ threads: threadCounts, rows: tableSize }: CostOptions): r
       async run(deployment, seconds) {
         const target = { ...targetOf(deployment), ...(clients === 'all' && { ports: deployment.ports }) };
         const load = { threads, seconds, tableSize, preparedStatements: true, isUniform: true };
-        return (await run(script, target, load)).transactionsPerSecond * seconds;
+        return (await run(script, target, load)).transactions;
       },
     }));
   const tpc = (): Promise<GoTpc> => GoTpc.install(1, 4);

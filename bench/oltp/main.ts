@@ -17,7 +17,7 @@ import { equalCaches } from './cache-size.ts';
 import { cpuMicros, peakMb, residentMb } from './cpu-time.ts';
 import { openPeer } from './peer.ts';
 import { untilAtRest } from './rest.ts';
-import { type Load, prepare, reset, run, type Target } from './sysbench.ts';
+import { analyze, type Load, prepare, reset, run, type Target } from './sysbench.ts';
 
 /** The order matters: the read scripts need all rows, and the last script deletes them. */
 const SCRIPTS = [
@@ -109,9 +109,10 @@ async function load(target: Target, options: Load): Promise<Measured> {
 
 async function measure(script: string, target: Target, options: Load): Promise<Measured> {
   await reset(script, target, options);
+  await untilAtRest(target.pid);
   return measured(target, async () => {
-    const { transactionsPerSecond, ignoredErrors } = await run(script, target, options);
-    return { count: transactionsPerSecond * options.seconds, seconds: options.seconds, ignoredErrors };
+    const { transactions: count, transactionsPerSecond, ignoredErrors } = await run(script, target, options);
+    return { count, seconds: count / transactionsPerSecond, ignoredErrors };
   });
 }
 
@@ -168,6 +169,7 @@ async function measureAll(options: Load, method: Method, cacheMb?: number): Prom
       `${options.threads} threads, ${options.tableSize} rows, ${options.seconds} s, median of ${method.rounds} rounds`,
     );
     add(lineOf('loading (rows)', await load(shoal, options), await load(peer, options)));
+    for (const target of [shoal, peer]) await analyze(target);
     for (const script of method.scripts) add(await measureScript(script, shoal, peer, options, method));
     const peaks = { shoal: peakMb(shoal.pid), peer: peakMb(peer.pid) };
     method.print(`peak resident memory: Shoal ${peaks.shoal?.toFixed(0)} MB, MySQL ${peaks.peer?.toFixed(0)} MB\n`);

@@ -48,7 +48,7 @@ export async function runSteady(argv: readonly string[]): Promise<number> {
     for (let minute = window; minute <= Number(flags.minutes); minute += window) {
       const before = cpuMicros(pid) ?? Number.NaN;
       const report = await run('oltp_read_write', target, { ...load, rate: Number(flags.rate) });
-      const cost = ((cpuMicros(pid) ?? Number.NaN) - before) / (report.transactionsPerSecond * load.seconds);
+      const cost = ((cpuMicros(pid) ?? Number.NaN) - before) / report.transactions;
       const disk = ['kv', 'raft'].map((name) => folderMb(join(server.dataDirectory, name)));
       const figures = [
         minute,

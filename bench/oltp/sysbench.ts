@@ -25,6 +25,8 @@ export interface Load {
 }
 
 export interface Report {
+  /** A run lasts longer than asked if its last statements take long, so the rate does not give this number. */
+  readonly transactions: number;
   readonly transactionsPerSecond: number;
   readonly queriesPerSecond: number;
   readonly p99Ms: number;
@@ -90,6 +92,13 @@ export async function prepare(target: Target, load: Load): Promise<void> {
   await capture('sysbench', ['oltp_read_write', ...commonArguments(target, load), 'prepare']);
 }
 
+/** Collects the statistics that a server would otherwise collect in the background, during the first measurements. */
+export async function analyze({ host, port }: Target): Promise<void> {
+  const connection = await createConnection({ host, port, user: 'root' });
+  await connection.query(`ANALYZE TABLE ${DATABASE}.sbtest1`);
+  await connection.end();
+}
+
 function figure(output: string, pattern: RegExp, what: string): number {
   const match = pattern.exec(output);
   if (match?.[1] === undefined) throw new Error(`sysbench's report has no ${what}:\n${output.slice(-2000)}`);
@@ -108,6 +117,7 @@ export async function run(script: string, target: Target, load: Load): Promise<R
   const args = commonArguments(target, load, database);
   const output = await capture('sysbench', [script, ...args, 'run']);
   return {
+    transactions: figure(output, /transactions:\s+(\d+)/, 'transactions'),
     transactionsPerSecond: figure(output, /transactions:\s+\d+\s+\(([\d.]+) per sec/, 'transactions'),
     queriesPerSecond: figure(output, /queries:\s+\d+\s+\(([\d.]+) per sec/, 'queries'),
     p99Ms: figure(output, /99th percentile:\s+([\d.]+)/, '99th percentile'),
