@@ -2,13 +2,13 @@
  * Decides whether small file reads may run synchronously on the event loop. If the data is in the OS page cache, a
  * synchronous read costs a tenth of a read on the thread pool. If it has to come from disk, a synchronous read blocks
  * all sessions. Which case applies cannot be predicted, so reads are timed. After a few slow ones, reads use the thread
- * pool for a while.
+ * pool for a while, and for longer each time that the disk is still slow afterwards.
  */
 
 import type { Clock } from '../../base/index.ts';
 
-/** Ten times what a read from memory takes. */
-const SLOW_READ_MS = 0.1;
+/** A local SSD is faster. Waiting for it takes no longer than handing the read to a thread. */
+const SLOW_READ_MS = 0.3;
 /** An allowance for long values, which take time even from memory. */
 const BYTES_PER_MS = 100_000;
 /** SLOW_READS slow reads out of OF_READS indicate the disk, not a GC pause or another process. */
@@ -16,9 +16,9 @@ const SLOW_READS = 4;
 const OF_READS = 32;
 /** About what OF_READS reads in the thread pool cost the event loop. A disk that blocks it for less is not worth avoiding. */
 const MIN_LOST_MS = 2;
-/** Synchronous reads resume after this multiple of the lost time, within the bounds below. */
-const PATIENCE = 200;
-const SHORTEST_MS = 1000;
+/** Synchronous reads resume after a multiple of the lost time, which grows from the first value to the second. */
+const MIN_PATIENCE = 16;
+const MAX_PATIENCE = 256;
 const LONGEST_MS = 60_000;
 /** The number of libuv threads to use. The Raft log needs some too. */
 const THREADS = 3;
@@ -29,6 +29,7 @@ export class ReadLatency {
   #reads = 0;
   #slowReads = 0;
   #lostMs = 0;
+  #patience = MIN_PATIENCE;
   #slowUntilMs: number | undefined;
   /** For each thread, the completion of its last queued read. */
   readonly #threads: Promise<unknown>[] = Array.from({ length: THREADS }, () => Promise.resolve());
@@ -54,8 +55,10 @@ export class ReadLatency {
     this.#lostMs += tookMs;
     if (tookMs >= SLOW_READ_MS + bytes / BYTES_PER_MS) this.#slowReads++;
     const isSlow = this.#slowReads >= SLOW_READS && this.#lostMs >= MIN_LOST_MS;
-    if (isSlow) this.#slowUntilMs = nowMs + Math.min(LONGEST_MS, Math.max(SHORTEST_MS, PATIENCE * this.#lostMs));
+    if (isSlow) this.#slowUntilMs = nowMs + Math.min(LONGEST_MS, this.#patience * this.#lostMs);
     if (isSlow || ++this.#reads === OF_READS) {
+      const patience = isSlow ? 4 * this.#patience : this.#patience / 2;
+      this.#patience = Math.min(MAX_PATIENCE, Math.max(MIN_PATIENCE, patience));
       this.#reads = 0;
       this.#slowReads = 0;
       this.#lostMs = 0;

@@ -67,7 +67,7 @@ test('a scan reads in the thread pool while the disk is slow', async (t) => {
   );
 });
 
-for (const [name, every, tookMs] of [['an occasional stall', 20, 5] as const, ['a fast SSD', 4, 0.15] as const])
+for (const [name, every, tookMs] of [['an occasional stall', 20, 5] as const, ['a fast SSD', 1, 0.15] as const])
   test(`${name} does not count as a slow disk`, () => {
     let nowMs = 0;
     const latency = new ReadLatency({ monotonicMs: () => nowMs });
@@ -78,6 +78,25 @@ for (const [name, every, tookMs] of [['an occasional stall', 20, 5] as const, ['
       assert.equal(latency.isSlow, false);
     }
   });
+
+test('a brief stall moves reads to threads only briefly, and a disk that stays slow blocks under 1% of the time', () => {
+  let [nowMs, blockedMs] = [0, 0];
+  const latency = new ReadLatency({ monotonicMs: () => nowMs });
+  const readSlowly = () => {
+    latency.beginRead();
+    nowMs++;
+    blockedMs++;
+    latency.endRead(BLOCK_BYTES);
+  };
+  while (!latency.isSlow) readSlowly();
+  nowMs += 100;
+  assert.equal(latency.isSlow, false);
+  while (nowMs < 10_000) {
+    if (latency.isSlow) nowMs++;
+    else readSlowly();
+  }
+  assert.ok(blockedMs < 100, `blocked for ${blockedMs} ms`);
+});
 
 test('the time that a long value takes does not count as a slow disk', async (t) => {
   const { level } = await open(t);

@@ -13,6 +13,9 @@ import type { Slab } from './block-cache.ts';
 
 const PUT = 1;
 const ENTRY_BYTES = 4 * PLACES;
+/** Short runs are copied in steps of this size, so up to one step after them is read and written too. */
+const STEP_BYTES = 8;
+const SHORT_RUN_BYTES = 256;
 
 export class BlockDecoder {
   /** The most that `decodeInto` takes of a slab. */
@@ -25,6 +28,7 @@ export class BlockDecoder {
   constructor(contents: Uint8Array) {
     this.#contents = contents;
     const end = entriesEnd(contents);
+    if (end + STEP_BYTES > contents.length) throw new RangeError('corrupt SSTable block: it has no restart point');
     let [count, bytes, keyLength] = [0, 0, 0];
     for (; this.#at < end; count++) {
       const shared = this.#number();
@@ -38,7 +42,7 @@ export class BlockDecoder {
     }
     if (this.#at !== end || count === 0) throw new RangeError('corrupt SSTable block: its entries do not fill it');
     this.#count = count;
-    this.neededBytes = ENTRY_BYTES * (count + 2) + bytes;
+    this.neededBytes = ENTRY_BYTES * (count + 2) + bytes + STEP_BYTES;
   }
 
   /** Appends the block to the slab, and returns the number of its header. */
@@ -55,8 +59,8 @@ export class BlockDecoder {
       const own = this.#number();
       const rest = own + this.#number();
       // After a skipped entry, the prefix is already in place.
-      if (previousStart !== filled) copyBytes(view, previousStart, view, filled, shared);
-      copyBytes(source, this.#at, view, filled + shared, rest);
+      if (previousStart !== filled) copyRun(view, previousStart, view, filled, shared);
+      copyRun(source, this.#at, view, filled + shared, rest);
       this.#at += rest;
       const keyLength = shared + own - KEY_SUFFIX_BYTES;
       const isOlder = keyLength === previousLength && shared >= keyLength;
@@ -86,6 +90,16 @@ export class BlockDecoder {
     const value = readUvarint(this.#contents, this.#at);
     this.#at += uvarintLength(value);
     return value;
+  }
+}
+
+function copyRun(source: DataView, from: number, target: DataView, to: number, length: number): void {
+  if (length > SHORT_RUN_BYTES) copyBytes(source, from, target, to, length);
+  else {
+    for (let at = 0; at < length; at += STEP_BYTES) {
+      target.setInt32(to + at, source.getInt32(from + at, true), true);
+      target.setInt32(to + at + 4, source.getInt32(from + at + 4, true), true);
+    }
   }
 }
 

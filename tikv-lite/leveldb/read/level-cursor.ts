@@ -92,7 +92,9 @@ export class LevelCursor extends Cursor {
     const { start, startPlace, end, endPlace, step } = this.request;
     this.#firstBlock = table.blockOf(start, startPlace);
     this.#lastBlock =
-      end === undefined || endPlace === undefined ? table.index.blocks - 1 : table.blockOf(end, endPlace);
+      end === undefined || endPlace === undefined
+        ? table.index.blocks - 1
+        : table.blockOf(end, endPlace, this.#firstBlock);
     this.#block = step > 0 ? this.#firstBlock : this.#lastBlock;
   }
 

@@ -109,9 +109,9 @@ export class Table {
   }
 
   /** Returns the block in which a key belongs, or the first or last block if it is outside of the table. */
-  blockOf(key: Key, { view, keyStart, keyEnd }: KeyPlace): number {
+  blockOf(key: Key, { view, keyStart, keyEnd }: KeyPlace, likely?: number): number {
     if (key <= this.smallestKey) return 0;
-    return key > this.largestKey ? this.index.blocks - 1 : this.index.blockOf(view, keyStart, keyEnd);
+    return key > this.largestKey ? this.index.blocks - 1 : this.index.blockOf(view, keyStart, keyEnd, likely);
   }
 
   mayHold(block: number, hash: number): boolean {

@@ -51,9 +51,14 @@ export class TableIndex {
     return this.#offsets[block]!;
   }
 
-  /** Returns the block in which a key belongs. The key must lie between the table's smallest and largest key. */
-  blockOf(key: DataView, start: number, end: number): number {
-    let [low, high] = [0, this.blocks - 1];
+  /**
+   * Returns the block in which a key belongs. The key must lie between the table's smallest and largest key. If it is
+   * known not to be before the block `likely`, that one is tried first.
+   */
+  blockOf(key: DataView, start: number, end: number, likely?: number): number {
+    let low = likely ?? 0;
+    let high = this.blocks - 1;
+    if (likely !== undefined && low < high && this.compareSeparator(low, key, start, end) >= 0) return low;
     while (low < high) {
       const middle = (low + high) >>> 1;
       if (this.compareSeparator(middle, key, start, end) < 0) low = middle + 1;
