@@ -4,7 +4,7 @@
  * until a stage fails.
  */
 
-import { type Env, type Key, type Logger, MIN_KEY, Task, type TemporaryFiles, type Ts } from '../base/index.ts';
+import { type Env, type Key, type Logger, MIN_KEY, memoryShares, Task, type TemporaryFiles, type Ts } from '../base/index.ts';
 import {
   type BinlogSettings,
   type BinlogStart,
@@ -27,7 +27,7 @@ import { TransactionMerge } from './merge/transaction-merge.ts';
 import { type LogForm, Translator } from './translate/translator.ts';
 
 export interface PipelineOptions {
-  readonly env: Pick<Env, 'clock' | 'disk' | 'timers'>;
+  readonly env: Pick<Env, 'clock' | 'disk' | 'host' | 'timers'>;
   readonly logger: Logger;
   /** The directory of the binlog files. */
   readonly directory: string;
@@ -116,6 +116,7 @@ export class Pipeline {
       logger,
       directory,
       reserveBytes,
+      recentBytes: memoryShares(env.host).bufferBytes / 2,
       start,
       startTs,
       settings,

@@ -20,6 +20,9 @@ const ONE_STATEMENT_SHARE = 0.75;
 /** The share of the budget for the keys of one transaction. The minimum includes the values that it does not spill. */
 const TRANSACTION_SHARE = 1 / 4;
 const MIN_TRANSACTION_BYTES = 64 * MEGABYTE;
+const BUFFER_SHARE = 1 / 64;
+const MIN_BUFFER_BYTES = 8 * MEGABYTE;
+const MAX_BUFFER_BYTES = 32 * MEGABYTE;
 
 export interface MemoryShares {
   /** The memory limit for the operators of all running statements together, and for those of a single statement. */
@@ -40,6 +43,8 @@ export interface MemoryShares {
   readonly valueBytes: number;
   /** The memory that one transaction may use outside the heap. Exceeding it gives error 8004. */
   readonly transactionKeysBytes: number;
+  /** The size of each of the buffers that a large write fills on its way to the data files and the binlog. */
+  readonly bufferBytes: number;
 }
 
 function sharedOf(heapBytes: number): number {
@@ -54,7 +59,8 @@ export function memoryShares({
   const usableBytes = Math.min(heapLimitBytes, memoryBytes * (1 - OUTSIDE_SHARE));
   const shared = sharedOf(Math.min(usableBytes, budget?.heapBytes ?? usableBytes));
   const statementsBytes = Math.floor(shared * STATEMENTS_SHARE);
-  const transactionBytes = (budget?.totalBytes ?? memoryBytes) * TRANSACTION_SHARE;
+  const totalBytes = budget?.totalBytes ?? memoryBytes;
+  const transactionBytes = totalBytes * TRANSACTION_SHARE;
   return {
     statementsBytes,
     statementBytes: Math.floor(statementsBytes * ONE_STATEMENT_SHARE),
@@ -63,6 +69,7 @@ export function memoryShares({
     keptPlansBytes: Math.floor(shared * 0.08),
     valueBytes: Math.floor(sharedOf(usableBytes) / 12),
     transactionKeysBytes: Math.floor(Math.max(MIN_TRANSACTION_BYTES, transactionBytes)),
+    bufferBytes: Math.floor(Math.min(MAX_BUFFER_BYTES, Math.max(MIN_BUFFER_BYTES, totalBytes * BUFFER_SHARE))),
   };
 }
 

@@ -44,14 +44,14 @@ import { GtidSequence, hasTag } from './gtid-sequence.ts';
 import type { ListedFile } from './listed-files.ts';
 import { logName, MAIN_LOG } from './log-names.ts';
 import { beginsWithEvent, LogReader } from './log-reader.ts';
-import { LogTail } from './log-tail.ts';
+import { LogTail, type LogTailOptions } from './log-tail.ts';
 import { GtidRuns, type LoggedTransaction, visitTransactions } from './logged-transactions.ts';
 import { type Place, PositionIndex } from './position-index.ts';
 import { recoverLog } from './recover-log.ts';
 import { SlotFiles, type SlotFilesOptions } from './slot-files.ts';
 import { syncPoint } from './sync-points.ts';
 
-export interface LogFilesOptions {
+export interface LogFilesOptions extends Pick<LogTailOptions, 'recentBytes'> {
   readonly disk: Disk;
   readonly clock: Clock;
   readonly timers: Timers;

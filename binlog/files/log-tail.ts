@@ -26,11 +26,12 @@ export interface LogTailOptions {
   readonly directory: string;
   /** The free disk space that the binlog must not use, so that it stalls before the stores do. */
   readonly reserveBytes: number;
+  /** The amount of recent events that are kept in memory for readers. */
+  readonly recentBytes?: number | undefined;
 }
 
 const CHUNK_BYTES = 256 << 10;
-/** The amount of recent events kept in memory. */
-const SHARED_BYTES = 16 << 20;
+const DEFAULT_RECENT_BYTES = 16 << 20;
 /** A write starts when this many bytes are buffered, or on a sync. */
 const WRITE_BYTES = 256 << 10;
 /** Appends wait while more than this many bytes are unwritten. */
@@ -206,7 +207,7 @@ export class LogTail {
 
   #forget(): void {
     let bytes = this.#chunks.reduce((sum, chunk) => sum + chunk.bytes.length, 0);
-    while (bytes > SHARED_BYTES && this.#chunks.length > 1) {
+    while (bytes > (this.#options.recentBytes ?? DEFAULT_RECENT_BYTES) && this.#chunks.length > 1) {
       const [oldest] = this.#chunks as [Chunk];
       if (oldest.written < oldest.length) return;
       bytes -= oldest.bytes.length;

@@ -87,6 +87,7 @@ export function openTransactionControl(session: Session): TransactionControl {
     spill: server.memory.files && {
       files: server.memory.files,
       memoryBytes: memoryShares(env.host).transactionKeysBytes,
+      valueBytes: memoryShares(env.host).bufferBytes,
     },
     checkInterrupted: () => session.planRunner.checkInterrupted(),
     waits: new InterruptibleWaits(env.timers),

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { cpuQuota } from '../../base/env/real/cpu-quota.ts';
-import { apportion, type Host, MemoryBudget, type MemoryNeeds, planMemory, realEnv } from '../../base/index.ts';
+import { memoryShares, apportion, type Host, MemoryBudget, type MemoryNeeds, planMemory, realEnv } from '../../base/index.ts';
 import { heapGrowthFor } from '../../base/memory/heap-pacing.ts';
 
 const MB = 2 ** 20;
@@ -86,4 +86,12 @@ test('the CPU quota is the lowest of the control group and its ancestors', () =>
   });
   assert.equal(quotaOf(version1('50000\n')), 1);
   assert.equal(quotaOf(version1('-1\n')), Number.POSITIVE_INFINITY);
+});
+
+test('the buffers of large writes shrink with a budget below 2 GiB', () => {
+  const bufferMb = (budgetMb: number) => {
+    const budget = { totalBytes: budgetMb * 2 ** 20, heapBytes: 2 ** 27 };
+    return memoryShares({ heapLimitBytes: 2 ** 32, memoryBytes: 2 ** 36, budget }).bufferBytes / 2 ** 20;
+  };
+  assert.deepEqual([256, 512, 1024, 2048, 16_384].map(bufferMb), [8, 8, 16, 32, 32]);
 });

@@ -151,7 +151,7 @@ export class Membuffer {
   }
 
   #pack(): void {
-    const packed = new PackedWrites(this.#spill?.files, MAX_VALUES_BYTES);
+    const packed = new PackedWrites(this.#spill?.files, this.#spill?.valueBytes ?? MAX_VALUES_BYTES);
     this.#writes.forEach(({ value, order, mustNotExist }, key) => {
       packed.write(key, value, order, mustNotExist);
     });

@@ -218,6 +218,8 @@ export interface Spill {
   readonly files: TemporaryFiles;
   /** The limit for off-heap memory, which mostly holds keys. */
   readonly memoryBytes: number;
+  /** The part of that for values, beyond which they spill. The default is 32 MB. */
+  readonly valueBytes?: number;
 }
 
 /**

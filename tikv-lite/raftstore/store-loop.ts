@@ -10,7 +10,7 @@
  * rejects everything but reads of regions that have no other replica.
  */
 
-import { type Env, type Logger, reportIfBug, type StoreId } from '../../base/index.ts';
+import { type Env, type Logger, memoryShares, reportIfBug, type StoreId } from '../../base/index.ts';
 import type { Entry, Message, Ready, Snapshot } from '../../raft/index.ts';
 import type { KvEngine, WriteOperation } from '../kv/kv-engine.ts';
 import type { GroupPart } from './checkpointer.ts';
@@ -103,7 +103,7 @@ export class StoreLoop<P extends LoopPeer> {
 
   constructor(host: LoopHost<P>) {
     this.#host = host;
-    this.room = new WriteBackpressure(host.engine, host.env.timers);
+    this.room = new WriteBackpressure(host.engine, host.env.timers, memoryShares(host.env.host).bufferBytes);
     this.gradualWrites = new GradualWrites(host.env.timers, (batch) => this.guard(() => this.#commit(batch)));
     this.#commitBroadcast = new CommitBroadcast(host.env.timers, (peer) => this.wake(peer));
     this.#space = new DiskSpace({

@@ -11,13 +11,15 @@ import { MAX_ENGINE_PENDING_BYTES_FOR_MANY, STALL_MS } from './limits.ts';
 export class WriteBackpressure {
   readonly #engine: Pick<KvEngine, 'pendingBytes'>;
   readonly #timers: Timers;
+  readonly #maxBytes: number;
   /**
    * The promise of the last waiter. Waiters resume one per event-loop iteration, because together they would take long.
    */
   #waiting: Promise<void> | undefined;
   #freed: (() => void) | undefined;
 
-  constructor(engine: Pick<KvEngine, 'pendingBytes'>, timers: Timers) {
+  constructor(engine: Pick<KvEngine, 'pendingBytes'>, timers: Timers, bufferBytes: number) {
+    this.#maxBytes = Math.min(MAX_ENGINE_PENDING_BYTES_FOR_MANY, bufferBytes);
     this.#engine = engine;
     this.#timers = timers;
   }
@@ -46,6 +48,6 @@ export class WriteBackpressure {
   }
 
   #isFree(): boolean {
-    return this.#engine.pendingBytes <= MAX_ENGINE_PENDING_BYTES_FOR_MANY;
+    return this.#engine.pendingBytes <= this.#maxBytes;
   }
 }
