@@ -180,7 +180,7 @@ export const MORE = [
     name: `${name}-as-8.0`,
     env: { SHOAL_SERVER_MYSQL_VERSION: '8.0' },
   })),
-  ...['d4d8ce2d', '60241362', '6807d3b8', '4a3c884'].map((commit) => ({
+  ...['4e67f2c5', 'd4d8ce2d', '60241362', '6807d3b8', '4a3c884'].map((commit) => ({
     name: `upgrade-from-${commit}`,
     command: npmRun('test:upgrade', '--from', commit),
     minutes: 15,
