@@ -9,6 +9,7 @@
 import {
   type Clock,
   GcFriendlySet,
+  isBug,
   isPromise,
   type StoreId,
   type TimerHandle,
@@ -16,6 +17,7 @@ import {
   type ValueOrPromise,
   yieldNow,
 } from '../../base/index.ts';
+import { RegionError } from '../raftstore/region-kv.ts';
 import {
   type CallLimits,
   type OwnStore,
@@ -49,6 +51,12 @@ export interface NodeStoresOptions {
   readonly stores: StoreClient;
   readonly clock: Clock;
   readonly timers: Timers;
+}
+
+/** As over the network, a failure of the store, such as a read error, is retried, because another store may take over. */
+function asReply(error: unknown, { regionId }: RequestContext): unknown {
+  if (error instanceof RegionError || isBug(error)) return error;
+  return new RegionError('server-is-busy', regionId, error instanceof Error ? error.message : String(error));
 }
 
 export class NodeStores implements StoreClient {
@@ -93,10 +101,10 @@ export class NodeStores implements StoreClient {
           ? yieldNow(this.#timers).then(() => this.#own.call(context, method, args))
           : this.#own.call(context, method, args);
     } catch (error) {
-      return Promise.reject(error);
+      return Promise.reject(asReply(error, context));
     }
-    const timeoutMs = limits?.timeoutMs;
-    return isPromise(reply) && timeoutMs !== undefined ? this.#withDeadline(reply, nowMs + timeoutMs) : reply;
+    if (!isPromise(reply)) return reply;
+    return this.#withDeadline(reply, context, nowMs + (limits?.timeoutMs ?? Number.POSITIVE_INFINITY));
   }
 
   shortcutsOf(context: RequestContext): RegionShortcuts | undefined {
@@ -129,7 +137,7 @@ export class NodeStores implements StoreClient {
   }
 
   /** A write to a store whose disk hangs would otherwise never end, although another store has taken over. */
-  #withDeadline<T>(reply: Promise<T>, deadlineMs: number): Promise<T> {
+  #withDeadline<T>(reply: Promise<T>, context: RequestContext, deadlineMs: number): Promise<T> {
     return new Promise((resolve, reject) => {
       const call = { deadlineMs, reject };
       this.#pending.add(call);
@@ -140,7 +148,7 @@ export class NodeStores implements StoreClient {
         },
         (error: unknown) => {
           this.#pending.delete(call);
-          reject(error);
+          reject(asReply(error, context));
         },
       );
     });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isPromise, keyOf, type StoreId } from '../../../base/index.ts';
+import { DiskError, isPromise, keyOf, type StoreId } from '../../../base/index.ts';
 import { NodeStores } from '../../../tikv-lite/client/node-stores.ts';
 import type { OwnStore, RequestContext } from '../../../tikv-lite/txn/kv-service.ts';
 import { bytes, text } from './cluster.ts';
@@ -102,4 +102,16 @@ test('a local call yields once the event loop has been blocked, and fails if the
   assert.ok(!isPromise(call()));
   reply = new Promise(() => undefined);
   await assert.rejects(world.settle(Promise.resolve(call())), { name: 'StoreUnreachableError', mayHaveRun: true });
+});
+
+test('a read is retried if the store of the node fails with a disk error, at once or later', async (context) => {
+  const { stores, storage } = await openNode(8);
+  const error = new DiskError('EIO', 'the disk cannot be read');
+  const { mock } = context.mock.method(stores.host(OWN).floor(keyOf('a'))!, 'get');
+  mock.mockImplementationOnce(() => Promise.reject(error), 0);
+  mock.mockImplementationOnce(() => {
+    throw error;
+  }, 1);
+  assert.equal(await stores.read(storage, 'a'), '1');
+  assert.equal(mock.callCount(), 3);
 });
