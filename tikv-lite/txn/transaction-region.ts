@@ -766,6 +766,8 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
 
   async destroyRange(range: KeyRange): Promise<void> {
     checkRange(this.#kv, range);
+    // This takes no latches, so a deferred commit would otherwise write into the range afterwards.
+    this.#concurrency.deferredCommits?.flush();
     try {
       for (const family of [DATA_FAMILY, HISTORY_FAMILY, STATUS_FAMILY, LOCK_FAMILY] as const)
         await this.#kv.destroyRange(familyRange(family, range));

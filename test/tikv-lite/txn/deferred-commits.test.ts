@@ -94,3 +94,9 @@ test('commit records are refused if their region splits during the delay', async
   await world.settle(refused);
   for (const key of KEYS) assert.equal(await stores.read(storage, key), `new ${key}`);
 });
+
+test('a range stays empty if it is destroyed while commit records for it are deferred', async () => {
+  const { stores, world, storage, region, commits } = await withDeferredCommits(6);
+  await world.settle(Promise.all([region.destroyRange({ start: keyOf('a'), end: keyOf('d') }), commits]));
+  for (const key of KEYS) assert.equal(await stores.read(storage, key), undefined);
+});
