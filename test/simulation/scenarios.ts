@@ -4,7 +4,7 @@ import { planBinlogCluster, runBinlogCluster } from './binlog/cluster-run.ts';
 import { STEP_MARKS } from './binlog/cluster-steps.ts';
 import { planBinlog, runBinlog } from './binlog/run.ts';
 import { planCluster } from './cluster/faults.ts';
-import { RANGE_MARKS, REGION_MARKS, TRANSACTION_MARKS } from './cluster/marks.ts';
+import { NODE_MARKS, RANGE_MARKS, REGION_MARKS, TRANSACTION_MARKS } from './cluster/marks.ts';
 import { runRegions } from './cluster/regions-run.ts';
 import { runTransactions } from './cluster/transactions-run.ts';
 import { COLUMNAR_MARKS, runColumnar } from './columnar/run.ts';
@@ -16,7 +16,7 @@ import { planLocks, runLocks } from './locks/run.ts';
 import { LOCK_MARKS } from './locks/workload.ts';
 import { planOneStore, runOneStore } from './one-store/run.ts';
 import { OPERATION_MARKS, planOperations, runOperations } from './operations/run.ts';
-import { PARTIAL_FAULTS, planPartial, runPartial } from './partial/run.ts';
+import { NODE_FAULTS, PARTIAL_FAULTS, planPartial, runPartial } from './partial/run.ts';
 import { planReplicated, runReplicated } from './replicated/run.ts';
 import type { Outcome } from './support/outcome.ts';
 import type { RunPlan } from './support/plan.ts';
@@ -87,15 +87,35 @@ export const SCENARIOS: readonly Scenario[] = [
     run: (plan) => runLocks(plan, { isTikvOnly: true, raceShare: 0.5 }),
     marks: [...LOCK_MARKS, ...REGION_MARKS],
   },
+  {
+    name: 'locks-nodes',
+    seconds: 4,
+    plan: planLocks,
+    run: (plan) => runLocks(plan, { hasNodes: true }),
+    marks: [...LOCK_MARKS, ...RANGE_MARKS, ...REGION_MARKS, ...NODE_MARKS],
+  },
   { name: 'jobs', seconds: 6, plan: planJobs, run: runJobs, marks: JOB_MARKS },
   { name: 'history', seconds: 40, plan: planHistory, run: (plan) => runHistory(plan), marks: HISTORY_MARKS },
   { name: 'partial', plan: planPartial, run: runPartial, marks: PARTIAL_FAULTS },
+  {
+    name: 'partial-nodes',
+    plan: (seed, seconds) => planPartial(seed, seconds, NODE_FAULTS),
+    run: (plan) => runPartial(plan, { hasNodes: true }),
+    marks: NODE_FAULTS,
+  },
   { name: 'regions', plan: planCluster, run: (plan) => runRegions(plan), marks: REGION_MARKS },
   {
     name: 'cluster',
     plan: planCluster,
     run: (plan) => runTransactions(plan),
     marks: [...REGION_MARKS, ...TRANSACTION_MARKS],
+  },
+  {
+    name: 'nodes',
+    seconds: 6,
+    plan: planCluster,
+    run: (plan) => runTransactions(plan, { hasNodes: true }),
+    marks: [...REGION_MARKS, ...TRANSACTION_MARKS, ...NODE_MARKS],
   },
 ];
 

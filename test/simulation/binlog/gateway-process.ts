@@ -1,4 +1,4 @@
-/** A simulated SQL gateway on its own machine, assembled as by `shoal sql`. */
+/** A simulated SQL gateway on its own machine or on a node, assembled as by `shoal sql`. */
 
 import { TemporaryFiles } from '../../../base/index.ts';
 import { SourceDecoder } from '../../../binlog/index.ts';
@@ -8,6 +8,7 @@ import type { ClusterStorageOptions } from '../../../tikv-lite/client/cluster-st
 import { type ClusterStorage, openClusterStorage } from '../../../tikv-lite/index.ts';
 import { Host } from '../cluster/host.ts';
 import { linksOf } from '../cluster/links.ts';
+import type { SimulatedNode } from '../cluster/simulated-node.ts';
 import { type ClusterWorld, type Process, StartFailed } from '../cluster/world.ts';
 import type { SimulatedMachine } from '../env/index.ts';
 import { LogLink } from './log-link.ts';
@@ -44,16 +45,19 @@ export class GatewayProcess implements Process {
 
   readonly #storage: (storage: ClusterStorage) => ClusterStorage;
 
-  /** Without `nodes` there is no binlog. The gateway uses the storage that `storage` returns. */
+  /**
+   * `place` is the name of a new machine, or a node. Without `nodes` there is no binlog.
+   * The gateway uses the storage that `storage` returns.
+   */
   constructor(
     cluster: ClusterWorld,
-    name: string,
+    place: string | SimulatedNode,
     nodes: readonly NodeProcess[] = [],
     storage: (storage: ClusterStorage) => ClusterStorage = (sound) => sound,
     options: GatewayOptions = {},
   ) {
     this.#options = options;
-    this.host = new Host(cluster.world, name);
+    this.host = typeof place === 'string' ? new Host(cluster.world, place) : place.host;
     this.#cluster = cluster;
     this.#nodes = nodes;
     this.#storage = storage;

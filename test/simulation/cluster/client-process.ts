@@ -2,6 +2,7 @@
 
 import type { StoreId, Ts } from '../../../base/index.ts';
 import { type KvService, openClusterStorage, type Storage } from '../../../tikv-lite/index.ts';
+import type { OwnStore } from '../../../tikv-lite/txn/kv-service.ts';
 import type { Fabric } from './fabric.ts';
 import type { Host } from './host.ts';
 import type { ClusterMarks } from './marks.ts';
@@ -15,6 +16,8 @@ export interface ClientProcessOptions {
   readonly pd: PdProcesses;
   hostOf(storeId: StoreId): Host | undefined;
   serviceOf(storeId: StoreId): KvService | undefined;
+  /** Returns the store in the same process, on a node. */
+  ownStore?(): OwnStore | undefined;
   readonly marks: ClusterMarks;
   traced(text: string): void;
   /** Versions newer than this timestamp are protected from GC. */
@@ -54,7 +57,8 @@ export class ClientProcess {
     const stores = new RemoteStores({ fabric, from: host, hostOf, serviceOf, marks, traced });
     const { safePointTimes, gc } = GARBAGE;
     const collecting = options.collects ? { gc: { ...gc, neededAfter } } : {};
-    this.#storage = openClusterStorage({ pd: remote, stores, clock, timers, random, safePointTimes, ...collecting });
+    const links = { pd: remote, stores, ownStore: this.#options.ownStore?.() };
+    this.#storage = openClusterStorage({ ...links, clock, timers, random, safePointTimes, ...collecting });
     host.started();
   }
 

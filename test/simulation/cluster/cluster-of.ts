@@ -23,7 +23,7 @@ const EAGER_MERGING: Schedule = { splitMergeIntervalMs: 3000, maxMergeRegionByte
 export function clusterOf(
   { seed }: RunPlan,
   components: Partial<StoreComponents> | undefined,
-  { isTikvOnly = false } = {},
+  { isTikvOnly = false, hasNodes = false } = {},
 ): ClusterWorld {
   const { stores, schedule, churn } = shapeOf(seed);
   const dice = new SeededRandom(seed ^ 0x3c6ef372);
@@ -32,7 +32,10 @@ export function clusterOf(
   const spreading = splitsEarly ? { ...schedule, ...EAGER_SPREADING } : schedule;
   return new ClusterWorld({
     seed,
-    stores,
+    // A fourth node has no PD member, and lets replicas move.
+    stores: hasNodes ? (stores === 5 ? 4 : 3) : stores,
+    drivers: hasNodes ? 3 : 1,
+    hasNodes,
     cacheBytes,
     splitLimits: splitsEarly ? SMALL_REGIONS : {},
     regionHeartbeatSeconds: dice.below(2) === 0 ? 3 : 60,

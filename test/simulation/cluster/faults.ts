@@ -263,6 +263,7 @@ export class ClusterFaults {
   }
 
   #hosts(): readonly Host[] {
+    if (this.#cluster.nodes.length > 0) return this.#cluster.nodes.map(({ host }) => host);
     return [
       ...this.#cluster.pd.machines.map(({ host }) => host),
       ...this.#cluster.stores.map(({ host }) => host),

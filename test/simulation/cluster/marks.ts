@@ -3,12 +3,14 @@
  * no seed reaches is untested.
  */
 
+import { isPromise } from '../../../base/index.ts';
 import type { RegionMessage, RegionMethod, RegionObserver, RequestContext } from '../../../tikv-lite/index.ts';
 import { decodeCommand } from '../../../tikv-lite/raftstore/command-codec.ts';
 import type { LogItem } from '../../../tikv-lite/raftstore/log/log-items.ts';
 import type { RaftLog } from '../../../tikv-lite/raftstore/log/raft-log.ts';
 import { isJoint } from '../../../tikv-lite/raftstore/membership.ts';
 import type { Peer } from '../../../tikv-lite/raftstore/peer/peer.ts';
+import type { OwnStore } from '../../../tikv-lite/txn/kv-service.ts';
 import type { Trace } from '../support/trace.ts';
 
 /** Events in the life cycle of regions. */
@@ -54,7 +56,10 @@ export const TRANSACTION_MARKS = [
 
 export const RANGE_MARKS = ['lockRanges', 'checkRanges', 'releaseRanges'] as const;
 
-type Mark = (typeof REGION_MARKS)[number] | (typeof TRANSACTION_MARKS)[number];
+/** Events between the gateway and the store of a node. */
+export const NODE_MARKS = ['local reply at once', 'local reply later', 'local call refused', 'local shortcut'] as const;
+
+type Mark = (typeof REGION_MARKS | typeof TRANSACTION_MARKS | typeof NODE_MARKS)[number];
 
 const MARKS: ReadonlySet<string> = new Set<string>([...REGION_MARKS, ...TRANSACTION_MARKS, ...RANGE_MARKS]);
 
@@ -100,6 +105,29 @@ export class ClusterMarks {
 
   refused(kind: string): void {
     if (kind === 'data-is-not-ready') this.#note('stale read too early');
+  }
+
+  /** Returns a service that counts the calls of `own`. */
+  own(own: OwnStore): OwnStore {
+    return {
+      storeId: own.storeId,
+      call: (context, method, args) => {
+        this.called(method, args);
+        const reply = own.call(context, method, args);
+        if (!isPromise(reply)) this.#note('local reply at once');
+        else
+          reply.then(
+            () => this.#note('local reply later'),
+            () => this.#note('local call refused'),
+          );
+        return reply;
+      },
+      serving: (context) => {
+        const region = own.serving(context);
+        if (region !== undefined) this.#note('local shortcut');
+        return region;
+      },
+    };
   }
 
   /** Returns the hooks for one incarnation of a store. */

@@ -1,6 +1,15 @@
 /** The PD client of a simulated process. It reaches the PD members over the simulated network. */
 
-import type { Key, KeyRange, RegionId, StoreId, Ts, ValueOrPromise } from '../../../base/index.ts';
+import {
+  isPromise,
+  type Key,
+  type KeyRange,
+  type RegionId,
+  reportIfBug,
+  type StoreId,
+  type Ts,
+  type ValueOrPromise,
+} from '../../../base/index.ts';
 import {
   type AdminAnswer,
   type AdminQuestion,
@@ -52,12 +61,20 @@ export class RemotePd implements PdClient {
     this.#leader = new LeaderLink(fabric, host, pd.machines, () => this.#connect());
     this.#connectedTo = this.#reign;
     this.clusterId = pd.clusterId;
-    this.#oracle = order.watch({ getTs: () => this.#call(async (connection) => connection.getTs()) });
+    this.#oracle = order.watch({ getTs: () => this.#fetchTs() });
     this.#watch();
   }
 
   getTs(): ValueOrPromise<Ts> {
     return this.#oracle.getTs();
+  }
+
+  /** Calls the PD leader directly if it is on the same node and need not wait, as the gRPC client does. */
+  #fetchTs(): ValueOrPromise<Ts> {
+    const ts = this.#pd.memberOn(this.host)?.driver?.getTs();
+    if (isPromise(ts)) ts.catch(reportIfBug);
+    else if (ts !== undefined) return ts;
+    return this.#call(async (connection) => connection.getTs());
   }
 
   isBootstrapped(): Promise<boolean> {

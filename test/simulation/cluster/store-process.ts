@@ -31,6 +31,7 @@ import { Peer } from '../../../tikv-lite/raftstore/peer/peer.ts';
 import type { SplitLimits } from '../../../tikv-lite/raftstore/split-checker.ts';
 import type { PdWorker } from '../../../tikv-lite/server/pd-worker.ts';
 import type { DeadlockClient } from '../../../tikv-lite/txn/deadlock-service.ts';
+import type { OwnStore } from '../../../tikv-lite/txn/kv-service.ts';
 import type { LeaderCheckClient } from '../../../tikv-lite/txn/leader-check.ts';
 import { LockTable } from '../../../tikv-lite/txn/lock-table.ts';
 import { CrashableEngine } from '../../tikv-lite/kv/crashable-engine.ts';
@@ -52,6 +53,8 @@ export interface StoreComponents {
   log(log: RaftLog): RaftLog;
   lockTable(random: Random): LockTable;
   service(service: KvService, store: Store): KvService;
+  /** Wraps the service for the gateway of the same node. */
+  own(own: OwnStore): OwnStore;
   /** Filters or alters incoming Raft messages. */
   arriving(message: RegionMessage): RegionMessage | undefined;
   /** Wraps the store's PD client. */
@@ -66,6 +69,7 @@ export const SOUND_STORE: StoreComponents = {
   log: (log) => log,
   lockTable: () => new LockTable(),
   service: (service) => service,
+  own: (own) => own,
   arriving: (message) => message,
   pd: (pd) => pd,
   told: (events) => events,
@@ -98,6 +102,7 @@ export interface StoreLife {
   readonly engine: FaultEngine;
   readonly worker: PdWorker;
   readonly kv: KvService;
+  readonly own: OwnStore;
 }
 
 const NO_STORE = 0 as StoreId;
@@ -175,7 +180,8 @@ export class StoreProcess {
     const { store, worker } = node;
     this.#storeId = node.storeId;
     this.#opened = store;
-    this.#life = { node, store, log, engine, worker, kv: components.service(node.kv, store) };
+    const own = this.#options.marks.own(components.own(node.own));
+    this.#life = { node, store, log, engine, worker, own, kv: components.service(node.kv, store) };
     host.started();
     await node.registered;
   }

@@ -2,6 +2,8 @@
  * Simulates a whole cluster: stores, PD, and clients of all workloads on separate machines, under all faults. Regions
  * are constantly reorganized and so small that most transactions span several. After healing, every workload must make
  * progress, replicas must converge, and the clients' histories are checked against the stored data.
+ *
+ * With `hasNodes`, each machine is a node, whose clients call its store and its PD member directly.
  */
 
 import { type Key, keyOf, NO_TS } from '../../../base/index.ts';
@@ -29,6 +31,7 @@ import type { ClusterWorld } from './world.ts';
 
 export interface TransactionsOptions {
   readonly components?: Partial<StoreComponents>;
+  readonly hasNodes?: boolean;
   /** How long transactions hesitate at most between their locks and their end, in milliseconds. */
   readonly longestHesitationMs?: number | undefined;
   /** How long a client thinks at most between two transactions, in milliseconds. By default the seed chooses. */
@@ -82,9 +85,9 @@ class TransactionsRun {
   #isCheckingRecords = false;
   #clientsRun = true;
 
-  constructor(plan: RunPlan, { components, longestHesitationMs, thinkingMs }: TransactionsOptions) {
+  constructor(plan: RunPlan, { components, longestHesitationMs, thinkingMs, hasNodes = false }: TransactionsOptions) {
     this.#plan = plan;
-    this.cluster = clusterOf(plan, components);
+    this.cluster = clusterOf(plan, components, { hasNodes });
     const { cluster } = this;
     const { random, fabric, pd, world } = cluster;
     const chosenMs = [200, 800, 3000][random.below(3)] ?? 400;
@@ -97,10 +100,11 @@ class TransactionsRun {
       new Register(),
     ];
     this.#clients = Array.from(
-      { length: 2 + random.below(2) },
+      { length: hasNodes ? cluster.nodes.length : 2 + random.below(2) },
       (_, i) =>
         new ClientProcess({
-          host: new Host(world, `client-${i + 1}`),
+          host: cluster.nodes[i]?.host ?? new Host(world, `client-${i + 1}`),
+          ownStore: () => cluster.nodes[i]?.store.life?.own,
           fabric,
           pd,
           hostOf: (storeId) => cluster.store(storeId)?.host,
@@ -135,13 +139,14 @@ class TransactionsRun {
       ...shapeOf(this.#plan.seed).churn,
     });
     for (const client of this.#clients) this.#start(client);
+    for (const client of this.#clients) this.#restartWithNode(client);
     const faults = new ClusterFaults(
       cluster,
       churn,
       this.#clients.map(({ host }) => host),
       this.#plan.faults,
     );
-    this.#crashClients();
+    if (cluster.nodes.length === 0) this.#crashClients();
     await cluster.run(this.#plan.seconds * 1000);
     cluster.trace.note('healed');
     churn.stop();
@@ -198,6 +203,17 @@ class TransactionsRun {
     client.crash();
     client.boot();
     this.#start(client);
+  }
+
+  #restartWithNode(client: ClientProcess): void {
+    const node = this.cluster.nodeOn(client.host);
+    if (node === undefined) return;
+    const boot = async (): Promise<void> => {
+      if (!this.#clientsRun) return;
+      client.boot();
+      this.#start(client);
+    };
+    node.gateway = { host: client.host, boot, crash: () => client.crash() };
   }
 
   #session(client: ClientProcess): Session {
@@ -284,12 +300,24 @@ class TransactionsRun {
     return new CheckFailed(`${name} cannot be read back: ${message}; ${state(this.cluster)}`);
   }
 
-  async #verify(): Promise<void> {
+  /** Kills the clients and lets their locks expire. A PD group is costly to simulate, so nodes skip that time. */
+  async #endClients(): Promise<void> {
     const { cluster } = this;
     this.#clientsRun = false;
-    for (const client of this.#clients) client.crash();
-    await cluster.run(LOCK_LIFETIME_MS);
-    this.#idleMs = LOCK_LIFETIME_MS;
+    if (cluster.nodes.length === 0) {
+      for (const client of this.#clients) client.crash();
+      await cluster.run(LOCK_LIFETIME_MS);
+      this.#idleMs = LOCK_LIFETIME_MS;
+      return;
+    }
+    for (const { host } of cluster.nodes) host.machine.jumpClock(LOCK_LIFETIME_MS);
+    cluster.restartAll();
+    await cluster.untilRestarted();
+  }
+
+  async #verify(): Promise<void> {
+    const { cluster } = this;
+    await this.#endClients();
     const [client] = this.#clients;
     if (client === undefined) throw new Error('there are clients');
     client.boot({ collects: false });

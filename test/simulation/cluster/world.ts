@@ -10,12 +10,13 @@ import type { DriverComponents } from '../drivers/driver-process.ts';
 import { SimulatedWorld } from '../env/index.ts';
 import { check, describeFailure } from '../support/outcome.ts';
 import { Trace } from '../support/trace.ts';
-import { Fabric } from './fabric.ts';
+import { CallLost, Fabric } from './fabric.ts';
 import { Host } from './host.ts';
 import { ClusterMarks } from './marks.ts';
 import { PdProcesses, type Schedule } from './pd-processes.ts';
 import { RegionChecks } from './region-checks.ts';
-import { SOUND_STORE, type StoreComponents, StoreProcess } from './store-process.ts';
+import { SimulatedNode } from './simulated-node.ts';
+import { SOUND_STORE, type StoreComponents, type StoreLife, StoreProcess } from './store-process.ts';
 import { SimulatedStoreTransport } from './store-transport.ts';
 
 export interface ClusterOptions {
@@ -30,10 +31,12 @@ export interface ClusterOptions {
   readonly regionHeartbeatSeconds: number;
   /** False: checkpoints cut off whatever is applied, so that members that lag behind get snapshots. */
   readonly keepsLogs: boolean;
-  /** PD's scheduling once the cluster is set up. A replicated PD uses it from the start. */
+  /** PD's scheduling once the cluster is set up. A PD group on separate machines uses it from the start. */
   readonly schedule: Schedule;
   /** The stores run in the TiKV-only mode, and their clients treat them as TiKV. */
   readonly isTikvOnly?: boolean | undefined;
+  /** Each store is part of a node, and the members of a PD group are on the first nodes. */
+  readonly hasNodes?: boolean | undefined;
 }
 
 /** A process cannot start yet because its dependencies are down. It is restarted later. */
@@ -57,12 +60,20 @@ const LEADER_CHECK_TIMEOUT_MS = 2000;
 const BOOT_RETRY_MS = 200;
 const START_LIMIT_MS = 120_000;
 
+/** A node listens before its store has opened. */
+function answering({ life, host }: StoreProcess): StoreLife {
+  if (life === undefined) throw new CallLost(`the store of ${host.name} is not open`, false);
+  return life;
+}
+
 export class ClusterWorld {
   readonly world: SimulatedWorld;
   readonly trace: Trace;
   readonly random: SeededRandom;
   readonly fabric: Fabric;
   readonly pd: PdProcesses;
+  /** Empty if the roles run on separate machines. */
+  readonly nodes: readonly SimulatedNode[];
   readonly #stores: StoreProcess[];
   readonly checks: RegionChecks;
   readonly marks: ClusterMarks;
@@ -71,7 +82,7 @@ export class ClusterWorld {
   #failure: { readonly error: unknown } | undefined;
 
   constructor(options: ClusterOptions) {
-    const { seed, stores, drivers: count = 1, driverComponents: components } = options;
+    const { seed, stores, drivers: count = 1, driverComponents: components, hasNodes = false } = options;
     this.#options = options;
     this.world = new SimulatedWorld(seed);
     this.trace = new Trace(() => this.world.queue.nowMs);
@@ -81,9 +92,12 @@ export class ClusterWorld {
     const { world, fabric } = this;
     const order = new TimestampOrder((error) => this.fail(error));
     const traced = (text: string): void => this.trace.digest(text);
-    this.pd = new PdProcesses({ world, fabric, order, count, components, traced });
-    if (count > 1) this.pd.schedule = options.schedule;
-    this.#stores = Array.from({ length: stores }, (_, i) => this.#newStore(`store-${i + 1}`));
+    this.pd = new PdProcesses({ world, fabric, order, count, prefix: hasNodes ? 'node' : 'pd', components, traced });
+    if (count > 1 && !hasNodes) this.pd.schedule = options.schedule;
+    const hostOf = (i: number): Host =>
+      hasNodes ? (this.pd.machines[i]?.host ?? new Host(world, `node${i + 1}`)) : new Host(world, `store-${i + 1}`);
+    this.#stores = Array.from({ length: stores }, (_, i) => this.#newStore(hostOf(i)));
+    this.nodes = hasNodes ? this.#stores.map((store) => new SimulatedNode(store, this.pd)) : [];
     this.checks = new RegionChecks(this.#stores, this.marks, (error) => this.fail(error));
   }
 
@@ -94,7 +108,7 @@ export class ClusterWorld {
 
   /** Another one with an empty disk. `address` may be that of one that is gone. */
   addStore(name: string, address?: string): StoreProcess {
-    const store = this.#newStore(name, address);
+    const store = this.#newStore(new Host(this.world, name), address);
     this.#stores.push(store);
     this.boot(store);
     return store;
@@ -108,8 +122,7 @@ export class ClusterWorld {
     store.crash();
   }
 
-  #newStore(name: string, address = `${name}:20160`): StoreProcess {
-    const host = new Host(this.world, name);
+  #newStore(host: Host, address = `${host.name}:20160`): StoreProcess {
     const { fabric, pd } = this;
     const { cacheBytes, splitLimits, regionHeartbeatSeconds, keepsLogs, components } = this.#options;
     const transport = new SimulatedStoreTransport({
@@ -151,7 +164,7 @@ export class ClusterWorld {
     const store = this.store(storeId);
     if (store === undefined) throw new Error(`store ${storeId} is not known`);
     return await this.fabric.call(from, store.host, DETECTOR_TIMEOUT_MS, async () =>
-      store.running.node.host.deadlocks?.handle(request),
+      answering(store).node.host.deadlocks?.handle(request),
     );
   }
 
@@ -160,7 +173,7 @@ export class ClusterWorld {
     const store = this.store(storeId);
     if (store === undefined) throw new Error(`store ${storeId} is not known`);
     return await this.fabric.call(from, store.host, LEADER_CHECK_TIMEOUT_MS, async () => {
-      const { node } = store.running;
+      const { node } = answering(store);
       return confirmLeaderClaims(node.store, node.safe, claims);
     });
   }
@@ -177,22 +190,38 @@ export class ClusterWorld {
     return this.stores.find((store) => store.storeId === storeId);
   }
 
+  nodeOn(host: Host): SimulatedNode | undefined {
+    return this.nodes.find((node) => node.host === host);
+  }
+
   /** Starts PD and the stores, and waits until the first region is replicated. */
   async start(): Promise<void> {
     const { machines } = this.pd;
-    await this.world.settle(Promise.all(machines.map((machine) => machine.boot())));
+    const hasNodes = this.nodes.length > 0;
+    if (hasNodes) for (const node of this.nodes) this.boot(node);
+    else await this.world.settle(Promise.all(machines.map((machine) => machine.boot())));
     const isLed = await this.run(START_LIMIT_MS, () => this.pd.driver !== undefined);
     check(isLed, () => `no placement driver leads within ${START_LIMIT_MS} ms`);
-    for (const store of this.stores) this.boot(store);
+    if (!hasNodes) for (const store of this.stores) this.boot(store);
     const isReplicated = (): boolean => {
       const first = this.stores.filter(({ peers }) => peers[0]?.peer.role === 'voter');
       return first.length === VOTERS && first.some(({ peers }) => peers[0]?.isServing === true);
     };
     const isReady = await this.run(START_LIMIT_MS, () => this.stores.every(({ life }) => life) && isReplicated());
     check(isReady, () => `no replicated cluster within ${START_LIMIT_MS} ms`);
-    if (machines.length > 1) return;
+    if (machines.length > 1 && !hasNodes) return;
     this.pd.schedule = this.#options.schedule;
     for (const machine of machines) this.powerCycle(machine, 0);
+    if (hasNodes) await this.untilRestarted();
+  }
+
+  /** Waits until PD has a leader and all stores are open. */
+  async untilRestarted(): Promise<void> {
+    const isBack = await this.run(
+      START_LIMIT_MS,
+      () => this.pd.driver !== undefined && this.stores.every(({ life }) => life),
+    );
+    check(isBack, () => `the cluster does not restart within ${START_LIMIT_MS} ms`);
   }
 
   /** Switches a process on, again and again while its disk, or others, do not let it. */
@@ -218,8 +247,9 @@ export class ClusterWorld {
     );
   }
 
-  /** Cuts the power, and switches on after a while. Call it in an event of its own. */
-  powerCycle(process: Process, offMs: number): void {
+  /** Cuts the power of the whole machine, and switches on after a while. Call it in an event of its own. */
+  powerCycle(part: Process, offMs: number): void {
+    const process = this.nodeOn(part.host) ?? part;
     this.trace.note(`${process.host.name} crashes`);
     process.crash();
     this.#pendingBoots.get(process)?.cancel();
@@ -242,7 +272,9 @@ export class ClusterWorld {
         if (store.host.life === life) this.powerCycle(store, 0);
       });
     };
-    store.stop().then(again, (error: unknown) => {
+    const member = this.pd.memberOn(store.host);
+    const stopped = store.stop();
+    (member === undefined ? stopped : stopped.then(() => member.handOver())).then(again, (error: unknown) => {
       if (!(error instanceof DiskError)) this.fail(error);
       again();
     });
@@ -267,7 +299,8 @@ export class ClusterWorld {
   /** Restarts everything from disk, with PD's default scheduling. */
   restartAll(): void {
     this.pd.schedule = {};
-    for (const process of [...this.pd.machines, ...this.stores]) this.powerCycle(process, 0);
+    for (const process of this.nodes.length > 0 ? this.nodes : [...this.pd.machines, ...this.stores])
+      this.powerCycle(process, 0);
   }
 
   /** Mends everything but crashed processes, which come up by themselves. */

@@ -26,6 +26,8 @@ export interface LocksOptions {
   readonly components?: Partial<StoreComponents>;
   readonly longestPauseMs?: number;
   readonly isTikvOnly?: boolean;
+  /** The gateways are those of the first two nodes. */
+  readonly hasNodes?: boolean;
   /** The share of the clients' steps that are races for a parent row. The default is 0. */
   readonly raceShare?: number;
   /** Returns the storage that the gateways use in place of their own. */
@@ -70,14 +72,16 @@ class LocksRun {
   readonly #workload: LockingWorkload;
   readonly #races: ParentRaces | undefined;
 
-  constructor(plan: RunPlan, { components, longestPauseMs, isTikvOnly = false, raceShare = 0, storage }: LocksOptions) {
+  constructor(plan: RunPlan, { components, longestPauseMs, raceShare = 0, storage, ...shape }: LocksOptions) {
     this.#plan = plan;
-    const cluster = clusterOf(plan, components, { isTikvOnly });
+    const cluster = clusterOf(plan, components, shape);
     this.cluster = cluster;
     this.#workload = new LockingWorkload(cluster.trace, longestPauseMs ?? PAUSES_MS[plan.seed % PAUSES_MS.length] ?? 1);
     const races = raceShare > 0 ? new ParentRaces(() => cluster.nowMs) : undefined;
     this.#races = races;
-    this.#gateways = ['gateway-1', 'gateway-2'].map((name) => new GatewayProcess(cluster, name, [], storage));
+    this.#gateways = ['gateway-1', 'gateway-2'].map(
+      (name, i) => new GatewayProcess(cluster, cluster.nodes[i] ?? name, [], storage),
+    );
     this.#clients = new GatewayClients(cluster, {
       random: cluster.world.random.fork(),
       count: CLIENTS,
@@ -99,6 +103,7 @@ class LocksRun {
     const { cluster } = this;
     const { seed, seconds, faults: planned } = this.#plan;
     await cluster.start();
+    for (const [i, node] of cluster.nodes.entries()) node.gateway = this.#gateways[i];
     for (const gateway of this.#gateways) cluster.boot(gateway);
     await this.#until(() => this.#areUp, 'the gateways do not start');
     const session = this.#clients.open(this.#gateway);

@@ -26,6 +26,8 @@ export const PARTIAL_FAULTS = [
   'all-without-pd',
 ] as const;
 export type PartialFault = (typeof PARTIAL_FAULTS)[number];
+/** On a node, the store and the PD member share their disk and their links. */
+export const NODE_FAULTS = PARTIAL_FAULTS.filter((kind) => kind.includes('disk') && kind !== 'pd-disk-fails');
 
 /** The plan has one fault for each of these periods. The run does not wait for the period to end. */
 const SECONDS_PER_FAULT = 10;
@@ -43,21 +45,18 @@ const MAX_SHARED_SLOWDOWN = 300;
 const FAIL_AGAIN_MS = 100;
 
 /** Consecutive seeds begin with different kinds of fault. */
-export function planPartial(seed: number, seconds: number): RunPlan {
+export function planPartial(seed: number, seconds: number, kinds: readonly PartialFault[] = PARTIAL_FAULTS): RunPlan {
   const random = new SeededRandom(seed);
   const faults = Array.from({ length: Math.ceil(seconds / SECONDS_PER_FAULT) }, (_, at) => ({
     atMs: at * SECONDS_PER_FAULT * 1000,
-    kind: defined(
-      PARTIAL_FAULTS[at === 0 ? seed % PARTIAL_FAULTS.length : random.below(PARTIAL_FAULTS.length)],
-      'a kind',
-    ),
+    kind: defined(kinds[at === 0 ? seed % kinds.length : random.below(kinds.length)], 'a kind'),
     dice: random.below(2 ** 31),
   }));
   return { seed, seconds, faults };
 }
 
-export function runPartial(plan: RunPlan): Promise<Outcome> {
-  const run = new PartialRun(plan);
+export function runPartial(plan: RunPlan, { hasNodes = false } = {}): Promise<Outcome> {
+  const run = new PartialRun(plan, { hasNodes });
   return outcomeOf(plan.seed, run.cluster.trace, run, () => run.run());
 }
 
@@ -66,12 +65,13 @@ class PartialRun {
   readonly #plan: RunPlan;
   readonly #writers: Writers;
 
-  constructor(plan: RunPlan) {
+  constructor(plan: RunPlan, { hasNodes }: { readonly hasNodes: boolean }) {
     this.#plan = plan;
     this.cluster = new ClusterWorld({
       seed: plan.seed,
       stores: 3 + (plan.seed % 2),
       drivers: 3,
+      hasNodes,
       cacheBytes: 0,
       splitLimits: {},
       regionHeartbeatSeconds: 60,
@@ -93,6 +93,7 @@ class PartialRun {
   async run(): Promise<void> {
     const { cluster } = this;
     await cluster.start();
+    if (cluster.nodes.length > 0) await this.#until(SETTLE_LIMIT_MS, 'a node leads', () => cluster.stores.some(leads));
     const keys = COUNTERS.slice(1).map((name) => regionKeyOf(keyOf(name)));
     await cluster.world.settle(defined(cluster.pd.driver, 'PD has a leader').splitRegions(keys));
     this.#writers.start();
@@ -146,7 +147,13 @@ class PartialRun {
 
   async #failStore(store: StoreProcess): Promise<void> {
     const { cluster } = this;
-    store.host.machine.disk.failNext('sync', 'EIO');
+    const fail = (): void => {
+      if (store.life?.store.failure !== undefined) return;
+      store.host.machine.disk.failNext('sync', 'EIO');
+      // On a node, the error may hit the PD member instead.
+      if (cluster.nodes.length > 0) cluster.world.queue.schedule(FAIL_AGAIN_MS, fail);
+    };
+    fail();
     await this.#requireHandover(store, 'failed');
     if (cluster.stores.length > 3) {
       const others = cluster.stores.filter((other) => other !== store);

@@ -23,7 +23,8 @@ export class Writers {
   constructor(cluster: ClusterWorld) {
     this.#cluster = cluster;
     this.#client = new ClientProcess({
-      host: new Host(cluster.world, 'gateway'),
+      host: cluster.nodes[0]?.host ?? new Host(cluster.world, 'gateway'),
+      ownStore: () => cluster.nodes[0]?.store.life?.own,
       fabric: cluster.fabric,
       pd: cluster.pd,
       hostOf: (storeId) => cluster.store(storeId)?.host,
@@ -35,6 +36,9 @@ export class Writers {
   }
 
   start(): void {
+    const [node] = this.#cluster.nodes;
+    if (node !== undefined)
+      node.gateway = { host: node.host, boot: async () => this.start(), crash: () => this.#client.crash() };
     this.#client.boot({ collects: false });
     const storage = defined(this.#client.storage, 'the gateway runs');
     for (const name of COUNTERS) this.#count(storage, name).catch((error: unknown) => this.#cluster.fail(error));

@@ -1,4 +1,4 @@
-/** Planted bugs in follower and stale reads, which skip the required freshness checks. */
+/** Planted bugs in follower, stale and local reads, which skip the required freshness checks. */
 
 import type {
   KvService,
@@ -8,6 +8,7 @@ import type {
   RequestContext,
   Store,
 } from '../../../tikv-lite/index.ts';
+import type { OwnStore } from '../../../tikv-lite/txn/kv-service.ts';
 import { ReplicaRegion, readTsOfCall } from '../../../tikv-lite/txn/replica-region.ts';
 
 /**
@@ -33,6 +34,23 @@ export function carelessReads(what: 'stale' | 'follower', service: KvService, st
       const pause = (): Promise<void> => store.pause(0);
       const replica = new ReplicaRegion({ kv, isHere: () => true, pause, heedsLocks: what === 'follower' });
       return (await replica.call(method, args)) as RegionReply<M>;
+    },
+  };
+}
+
+/** A node that has lost the lease of a region still returns the latest values that it read as the leader. */
+export function localReadsWithoutLease(own: OwnStore): OwnStore {
+  const latest = new Map<unknown, unknown>();
+  return {
+    storeId: own.storeId,
+    serving: (context) => own.serving(context),
+    call: <M extends RegionMethod>(context: RequestContext, method: M, args: RegionArguments<M>) => {
+      if (method !== 'getLatest') return own.call(context, method, args);
+      const [key] = args as RegionArguments<'getLatest'>;
+      if (own.serving(context) === undefined && latest.has(key)) return latest.get(key) as RegionReply<M>;
+      const reply = own.call(context, method, args);
+      if (reply instanceof Uint8Array) latest.set(key, reply);
+      return reply;
     },
   };
 }

@@ -19,7 +19,7 @@ import type { RawAccess } from '../cluster/raw-clients.ts';
 import { type RegionsOptions, runRegions } from '../cluster/regions-run.ts';
 import type { StoreComponents, StoreProcess } from '../cluster/store-process.ts';
 import { runTransactions, type TransactionsOptions } from '../cluster/transactions-run.ts';
-import { carelessReads } from './careless-reads.ts';
+import { carelessReads, localReadsWithoutLease } from './careless-reads.ts';
 import { feedThatRepeats, feedWithGaps } from './faulty-feeds.ts';
 import { diskWithoutSnapshotSyncs, forgetfulLog, skippingDisk } from './faulty-parts.ts';
 import type { PlantedBug } from './planted-bug.ts';
@@ -245,6 +245,11 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
     'reads of followers that ask no leader',
     { service: (service, store) => carelessReads('follower', service, store) },
     { firstSeed: 2, kinds: ['cut'] },
+  ),
+  cluster(
+    'local reads of a node without the lease',
+    { own: localReadsWithoutLease },
+    { firstSeed: 3, hasNodes: true, kinds: ['pause'], thinkingMs: 200 },
   ),
   cluster('a change feed with gaps', { told: feedWithGaps() }, { firstSeed: 7, kinds: ['cut'] }),
   cluster('a change feed that repeats itself', { told: feedThatRepeats() }, { firstSeed: 7, kinds: ['cut'] }),
