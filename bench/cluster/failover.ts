@@ -1,17 +1,19 @@
 /**
  * Failover benchmark. During inserts, the leading store or the PD leader is killed with SIGKILL, stopped, or cut off
- * from the network. Measures the time until writes are acknowledged again, and counts lost writes.
+ * from the network. Measures the time until writes are acknowledged again, and counts lost writes. On three nodes,
+ * the victim leads all regions, and the clients use another node.
  */
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Connection, createConnection } from 'mysql2/promise';
 import { type ClusterProcesses, type Member, startCluster } from '../../test/support/cluster-process.ts';
 import { busiestStore, leadingDriver, untilReplicated } from '../../test/support/cluster-view.ts';
+import { pauseSchedulers, placeLeaders, placePdLeader, withPd } from '../../test/support/leader-placement.ts';
 import { makeAccount, urlOf } from '../../test/support/make-account.ts';
 import { Networks } from '../../test/support/networks.ts';
 
 export interface FailoverOptions {
-  readonly role: 'store' | 'pd';
+  readonly role: 'store' | 'pd' | 'node' | 'node with PD';
   readonly fault: 'kill' | 'stop' | 'cut';
   readonly faults: number;
   readonly clients: number;
@@ -31,7 +33,14 @@ export interface FailoverReport {
 const BEFORE_FAULT_MS = 1500;
 const LIMIT_MS = 30_000;
 const WRITES_AFTER = 20;
-const NAMES = ['pd', 'pd2', 'pd3', 'store1', 'store2', 'store3', 'sql1'];
+const NAMES = ['pd', 'pd2', 'pd3', 'store1', 'store2', 'store3', 'sql1', 'node1', 'node2', 'node3'];
+/** The role that is not under test runs as one process, to reduce the load on the machine. */
+const SHAPES = {
+  store: { drivers: 1, stores: 3, gateways: 1 },
+  pd: { drivers: 3, stores: 1, gateways: 1 },
+  node: { nodes: 3 },
+  'node with PD': { nodes: 3 },
+} as const;
 
 class Writers {
   readonly acknowledged: number[] = [];
@@ -74,15 +83,11 @@ export async function benchFailover(options: FailoverOptions): Promise<FailoverR
   if (options.fault === 'cut' && networks === undefined) return undefined;
   let cluster: ClusterProcesses | undefined;
   try {
-    // The role that is not under test runs as one process, to reduce the load on the machine.
-    const [drivers, stores] = options.role === 'pd' ? [3, 1] : [1, 3];
     cluster = await startCluster({
-      drivers,
-      stores,
-      gateways: 1,
+      ...SHAPES[options.role],
       ...(networks && { siteOf: (name) => networks.siteOf(name) }),
     });
-    await untilReplicated(cluster, stores);
+    await untilReplicated(cluster, cluster.stores.length);
     return await measure(cluster, options, networks);
   } finally {
     for (const name of NAMES) networks?.heal(name);
@@ -108,8 +113,10 @@ async function measure(
   const resumedMs: number[] = [];
   const gapMs: number[] = [];
   for (let i = 0; i < faults; i++) {
+    if (cluster.nodes.length > 0) await leadFrom(cluster, cluster.nodes[1 + (i % 2)]!, role);
     await delay(BEFORE_FAULT_MS);
     const leader = role === 'pd' ? (await leadingDriver(cluster)).driver : await busiestStore(cluster);
+    if (cluster.nodes.length > 0) await checkVictim(cluster, leader, role);
     const from = writers.times.length;
     const brokenMs = performance.now();
     await inflict(leader, fault, networks);
@@ -140,6 +147,21 @@ async function measure(
   };
 }
 
+/** Moves the leaders away from the clients' node, where PD would put them. */
+async function leadFrom(cluster: ClusterProcesses, victim: Member, role: FailoverOptions['role']): Promise<void> {
+  await withPd(cluster, async (pd) => {
+    await pauseSchedulers(pd);
+    await placeLeaders(pd, () => victim.address);
+  });
+  await placePdLeader(cluster, role === 'node with PD' ? victim : cluster.pd);
+}
+
+async function checkVictim(cluster: ClusterProcesses, victim: Member, role: FailoverOptions['role']): Promise<void> {
+  const leadsPd = (await leadingDriver(cluster)).driver === victim;
+  if (victim === cluster.gateways[0] || leadsPd !== (role === 'node with PD'))
+    throw new Error('the leaders moved before the fault, so the measurement would be of another case');
+}
+
 type Fault = FailoverOptions['fault'];
 
 async function inflict(member: Member, fault: Fault, networks: Networks | undefined): Promise<void> {
@@ -158,8 +180,9 @@ const DONE: Readonly<Record<Fault, string>> = { kill: 'killed with -9', stop: 's
 
 export function printFailover(report: FailoverReport): void {
   const list = (numbers: readonly number[]): string => numbers.map((ms) => ms.toFixed(0)).join(', ');
+  const medianMs = report.resumedMs.toSorted((a, b) => a - b)[report.resumedMs.length >> 1];
   console.log(
-    `leading ${report.role} ${DONE[report.fault]}: writes again after ${list(report.resumedMs)} ms, longest gap ${list(report.gapMs)} ms`,
+    `leading ${report.role} ${DONE[report.fault]}: writes again after ${list(report.resumedMs)} ms (median ${medianMs?.toFixed(0)}), longest gap ${list(report.gapMs)} ms`,
   );
   console.log(`${report.acknowledged} acknowledged inserts, ${report.lost} lost`);
 }

@@ -1,5 +1,5 @@
 /**
- * `npm run bench -- cluster [costs|inserts|failover|cut|pd|splits] [--json] [--seconds 6] [--rounds 3] [--threads 16] [--rows 10000] [--kills 5] [--stores 3]
+ * `npm run bench -- cluster [costs|inserts|failover|node-failover|cut|pd|splits] [--json] [--seconds 6] [--rounds 3] [--threads 16] [--rows 10000] [--kills 5] [--stores 3]
  *                           [--regions 400] [--only PATTERN] [--clusters nodes,roles,mysql] [--warm-up 30] [--profile DIR]`
  *
  * Measures the CPU cost of a cluster, the cost of replication and the failover time, with all processes on this machine. `--profile` writes a CPU
@@ -15,6 +15,8 @@ import { benchSplits, printSplits } from './splits.ts';
 
 const FAULTS = [
   ['failover', 'store', 'kill'],
+  ['node-failover', 'node', 'kill'],
+  ['node-failover', 'node with PD', 'kill'],
   ['cut', 'store', 'cut'],
   ['pd', 'pd', 'kill'],
   ['pd', 'pd', 'stop'],
@@ -40,7 +42,8 @@ export async function runClusterBench(argv: readonly string[]): Promise<number> 
       profile: { type: 'string' },
     },
   });
-  const parts = positionals.length === 0 ? ['costs', 'inserts', 'failover', 'cut', 'pd', 'splits'] : positionals;
+  const parts =
+    positionals.length === 0 ? ['costs', 'inserts', 'failover', 'node-failover', 'cut', 'pd', 'splits'] : positionals;
   const flags = { threads: '16', rows: '10000', ...given };
   const { profile } = flags;
   if (parts.includes('costs')) {

@@ -80,4 +80,5 @@ async function main(): Promise<number> {
   return 0;
 }
 
-process.exitCode = isOnTikv || argv.includes('--cluster') ? await runCluster(argv) : await main();
+process.exitCode =
+  isOnTikv || argv.includes('--cluster') || argv.includes('--nodes') ? await runCluster(argv) : await main();

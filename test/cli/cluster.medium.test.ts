@@ -156,7 +156,7 @@ test('every role answers on its status port', async () => {
   for (const { name, kind, host, statusPort } of cluster.members) {
     const metrics = await (await fetch(`http://${host}:${statusPort}/metrics`)).text();
     assert.match(metrics, /^shoal_process_cpu_seconds_total \d/m, name);
-    assertDocumentedMetrics(kind, metrics);
+    assertDocumentedMetrics(kind === 'node' ? 'start' : kind, metrics);
   }
   const { pd } = cluster;
   const status = (await (await fetch(`http://${pd.host}:${pd.statusPort}/status`)).json()) as { stores: unknown[] };

@@ -1,16 +1,23 @@
 /**
- * `npm run test:neighbours [-- NAME…]`: tests fairness with real processes. While one connection runs a statement that
+ * `npm run test:neighbours [-- --nodes] [--rows N] [NAME…]`
+ *
+ * Tests fairness with real processes. While one connection runs a statement that
  * takes at least two seconds, another must complete each small statement twenty times. KILL must end any statement
  * within a second, and max_execution_time any SELECT.
+ *
+ * With `--nodes`, the server is the node that leads everything in a cluster of three. No statement may cause an election,
+ * or block the event loop for long enough to expire a lease. `--rows` is the size of the largest table.
  */
 
 import { once } from 'node:events';
 import { Readable } from 'node:stream';
 import { setTimeout } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
 import { Worker } from 'node:worker_threads';
 import { type Connection, createConnection, type RowDataPacket } from 'mysql2/promise';
 import { type ServerProcess, startServer } from '../support/server-process.ts';
-import { makeTables, WORKS, type Work } from './works.ts';
+import { LeadingNode } from './leading-node.ts';
+import { HUGE_ROWS, makeTables, WORKS, type Work } from './works.ts';
 
 const MIN_HEAVY_MS = 2000;
 /** The target duration, from which the next size is computed. */
@@ -21,6 +28,8 @@ const ROUNDS = 20;
 const MAX_KILL_MS = 1000;
 /** Enough to be past planning, and a small part of the shortest statement that is killed. */
 const WORK_BEFORE_KILL_MS = 100;
+/** A region's lease lasts 900 ms and is renewed every 200 ms. PD's lasts 800 ms. */
+const MAX_BLOCKED_MS = 600;
 
 interface Ended {
   readonly code: string | undefined;
@@ -50,14 +59,16 @@ async function untilRunning(asking: Connection, threadId: number, ended: Promise
 }
 
 class Neighbours {
-  readonly #server: ServerProcess;
+  readonly #server: Pick<ServerProcess, 'host' | 'sqlPort' | 'url'>;
+  readonly #leading: LeadingNode | undefined;
   readonly #small: Worker;
   passed = 0;
   failed = 0;
 
-  constructor(server: ServerProcess) {
-    this.#server = server;
-    this.#small = new Worker(new URL('./small-statements.js', import.meta.url), { workerData: server.url });
+  constructor(server: ServerProcess | LeadingNode) {
+    this.#server = server instanceof LeadingNode ? server.node : server;
+    this.#leading = server instanceof LeadingNode ? server : undefined;
+    this.#small = new Worker(new URL('./small-statements.js', import.meta.url), { workerData: this.#server.url });
   }
 
   async close(): Promise<void> {
@@ -69,7 +80,19 @@ class Neighbours {
     return createConnection({ host, port, user: 'root', multipleStatements: true });
   }
 
-  #report(name: string, isRight: boolean, found: string): void {
+  async #report(name: string, isRight: boolean, found: string): Promise<void> {
+    this.#count(name, isRight, found);
+    await this.checkLeaders(name);
+  }
+
+  async checkLeaders(name: string): Promise<void> {
+    if (this.#leading === undefined) return;
+    const { elections, blockedMs } = await this.#leading.disturbance();
+    const found = `${elections} elections${blockedMs === 0 ? '' : `, the event loop was blocked for ${blockedMs} ms`}`;
+    this.#count(`leaders stay, ${name}`, elections === 0 && blockedMs < MAX_BLOCKED_MS, found);
+  }
+
+  #count(name: string, isRight: boolean, found: string): void {
     if (isRight) this.passed++;
     else this.failed++;
     console.log(`${isRight ? 'ok  ' : 'FAIL'} ${name}: ${found}`);
@@ -105,7 +128,11 @@ class Neighbours {
         continue;
       }
       const found = `${ROUNDS} of each in ${answeredMs.toFixed(0)} ms, the statement took ${heavyMs.toFixed(0)} ms`;
-      this.#report(`beside ${work.name}`, isBeside && isLong && isExpected, isExpected ? found : `${found}: ${code}`);
+      await this.#report(
+        `beside ${work.name}`,
+        isBeside && isLong && isExpected,
+        isExpected ? found : `${found}: ${code}`,
+      );
       return;
     }
   }
@@ -124,7 +151,7 @@ class Neighbours {
     await Promise.all([heavy.end(), other.end()]);
     const tookMs = atMs - killedAtMs;
     const isRight = code === 'ER_QUERY_INTERRUPTED' && tookMs < MAX_KILL_MS;
-    this.#report(`KILL ${name}`, isRight, `${code} after ${tookMs.toFixed(0)} ms`);
+    await this.#report(`KILL ${name}`, isRight, `${code} after ${tookMs.toFixed(0)} ms`);
   }
 
   /** Nothing of it is there afterwards, and its rows are free. */
@@ -134,7 +161,7 @@ class Neighbours {
       JSON.stringify((await connection.query('SELECT SUM(k) FROM neighbour.huge'))[0]);
     const before = await sum();
     await this.killed('commit', 'BEGIN; UPDATE huge SET k = k + 1', 'COMMIT');
-    this.#report('a killed commit is undone', (await sum()) === before, before);
+    await this.#report('a killed commit is undone', (await sum()) === before, before);
     await connection.query('UPDATE neighbour.huge SET k = k WHERE id < 100');
     await connection.end();
   }
@@ -149,7 +176,7 @@ class Neighbours {
     const { code } = await ended;
     await Promise.all([heavy.end(), small.end()]);
     const isRight = code === 'ER_REGEXP_TIME_OUT' && tookMs < MAX_KILL_MS;
-    this.#report('a pattern without end', isRight, `${code}, another statement took ${tookMs.toFixed(0)} ms`);
+    await this.#report('a pattern without end', isRight, `${code}, another statement took ${tookMs.toFixed(0)} ms`);
   }
 
   async limited(name: string, sql: string): Promise<void> {
@@ -160,17 +187,21 @@ class Neighbours {
     await connection.end();
     const tookMs = atMs - startedAtMs;
     const isRight = code === 'ER_QUERY_TIMEOUT' && tookMs < 300 + MAX_KILL_MS;
-    this.#report(`max_execution_time ${name}`, isRight, `${code} after ${tookMs.toFixed(0)} ms`);
+    await this.#report(`max_execution_time ${name}`, isRight, `${code} after ${tookMs.toFixed(0)} ms`);
   }
 }
 
-const words = process.argv.slice(2);
+const { values, positionals: words } = parseArgs({
+  allowPositionals: true,
+  options: { nodes: { type: 'boolean', default: false }, rows: { type: 'string', default: String(HUGE_ROWS) } },
+});
 const isWanted = (name: string): boolean => words.length === 0 || words.some((word) => name.includes(word));
-const server = await startServer();
+const server = values.nodes ? await LeadingNode.start() : await startServer();
 const neighbours = new Neighbours(server);
 try {
   const setup = await neighbours.connect();
-  await makeTables(setup);
+  await makeTables(setup, Number(values.rows));
+  await neighbours.checkLeaders('loading the tables');
   const rows = 'big b JOIN copies';
   // Milliseconds for each row, and within the limit of time that one has.
   const slow = "CONCAT('aaaaaaaaaaaaaaaa!', b.id) REGEXP '^(a+)+$'";

@@ -4,7 +4,7 @@ import { Readable } from 'node:stream';
 import type { Connection } from 'mysql2/promise';
 
 export const ROWS = 50_000;
-const HUGE_ROWS = 1_000_000;
+export const HUGE_ROWS = 1_000_000;
 const ROWS_PER_INSERT = 1000;
 const FILL = 'lorem ipsum dolor sit amet consectetur adipiscing elit sed do eiusmod tempor incididunt ut labore';
 
@@ -22,7 +22,7 @@ export interface Work {
  * Creates `big`, `copies` (joined to read `big` several times), and `huge`, which takes seconds to update on any
  * machine.
  */
-export async function makeTables(connection: Connection): Promise<void> {
+export async function makeTables(connection: Connection, hugeRows: number): Promise<void> {
   await connection.query(`SET GLOBAL local_infile = 1; CREATE DATABASE neighbour; USE neighbour;
     CREATE TABLE point (id INT PRIMARY KEY, v INT); INSERT INTO point VALUES (7, 1);
     CREATE TABLE changed (id INT PRIMARY KEY, v INT); INSERT INTO changed VALUES (7, 1);
@@ -37,7 +37,7 @@ export async function makeTables(connection: Connection): Promise<void> {
     await connection.query('INSERT INTO big VALUES ?', [rows]);
   }
   await connection.query(`CREATE TABLE huge LIKE big;
-    INSERT INTO huge SELECT b.id + ${ROWS} * (copies.id - 1), b.k, b.c FROM big b JOIN copies ON copies.id <= ${HUGE_ROWS / ROWS}`);
+    INSERT INTO huge SELECT b.id + ${ROWS} * (copies.id - 1), b.k, b.c FROM big b JOIN copies ON copies.id <= ${hugeRows / ROWS}`);
 }
 
 /** Returns a join that has `size` times the rows of `big`. */

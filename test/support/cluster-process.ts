@@ -1,6 +1,6 @@
 /**
- * Starts a cluster as a user would. PD, stores and SQL gateways are separate processes, each of which keeps its address
- * and directory across restarts. With `TEST_TIKV_DIR`, PD and the stores are TiKV's.
+ * Starts a cluster as a user would. PD, stores and SQL gateways are separate processes, or run together in nodes. Each
+ * process keeps its address and directory across restarts. With `TEST_TIKV_DIR`, PD and the stores are TiKV's.
  */
 
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -10,10 +10,10 @@ import { untilTikvReplicates } from '../../cli/playground/tikv/launch.ts';
 import { type NodePlace, planTikv, type TikvNode } from '../../cli/playground/tikv/nodes.ts';
 import { findTikvPrograms } from '../../cli/playground/tikv/programs.ts';
 import { freePorts } from './free-ports.ts';
-import { type RoleProcess, startRole } from './role-process.ts';
+import { type RoleOptions, type RoleProcess, startRole } from './role-process.ts';
 import { isOnTikv, startTikvNode, TIKV_STORES, type TikvTuning, tikvFolder } from './tikv.ts';
 
-export type MemberKind = 'pd' | 'store' | 'sql' | 'binlog' | 'columnar';
+export type MemberKind = 'node' | 'pd' | 'store' | 'sql' | 'binlog' | 'columnar';
 
 /** The network location of a member. Without network namespaces, all use the loopback interface. */
 export interface Site {
@@ -25,9 +25,11 @@ export interface Site {
 }
 
 export interface ClusterOptions {
-  readonly stores: number;
-  readonly gateways: number;
-  /** The number of PD members; one by default. */
+  /** The number of nodes; none by default. The other counts are those of separate processes. */
+  readonly nodes?: number;
+  readonly stores?: number;
+  readonly gateways?: number;
+  /** The number of PD members of a cluster without nodes; one by default. */
   readonly drivers?: number;
   /** The number of binlog nodes; none by default. */
   readonly binlogs?: number;
@@ -57,7 +59,8 @@ export class Member {
   readonly host: string;
   readonly port: number;
   readonly #start: () => Promise<RoleProcess>;
-  #process: RoleProcess | undefined;
+  /** The process of its latest start. */
+  process: RoleProcess | undefined;
 
   constructor(kind: MemberKind, name: string, site: Site, port: number, start: () => Promise<RoleProcess>) {
     this.kind = kind;
@@ -67,39 +70,81 @@ export class Member {
     this.#start = start;
   }
 
+  get address(): string {
+    return `${this.host}:${this.port}`;
+  }
+
+  /** The MySQL port of a gateway. */
+  get sqlPort(): number {
+    return this.port;
+  }
+
   get pid(): number | undefined {
-    return this.#process?.child.pid;
+    return this.process?.child.pid;
   }
 
   get statusPort(): number | undefined {
-    return this.#process?.roles.get('status')?.port;
+    return this.process?.roles.get('status')?.port;
   }
 
   get isRunning(): boolean {
-    return this.#process?.isRunning === true;
+    return this.process?.isRunning === true;
   }
 
   /** mysql://root@host:port, of a gateway. */
   get url(): string {
-    return `mysql://root@${this.host}:${this.port}`;
+    return `mysql://root@${this.host}:${this.sqlPort}`;
   }
 
   /** Resolves when it is ready. */
   async start(): Promise<void> {
-    this.#process = await this.#start();
+    this.process = await this.#start();
   }
 
   async end(signal: NodeJS.Signals): Promise<void> {
-    await this.#process?.end(signal);
+    await this.process?.end(signal);
   }
 
   /** For SIGSTOP and SIGCONT. */
   signal(signal: NodeJS.Signals): void {
-    this.#process?.child.kill(signal);
+    this.process?.child.kill(signal);
+  }
+}
+
+/** A node. Its `port` and `address` are those for other members. */
+export class NodeProcess extends Member {
+  readonly directory: string;
+  readonly #sqlPort: number;
+  readonly #statusPort: number;
+
+  constructor(
+    name: string,
+    site: Site,
+    directory: string,
+    [port = 0, sqlPort = 0, statusPort = 0]: readonly number[],
+    start: (args: readonly string[]) => Promise<RoleProcess>,
+  ) {
+    const serves = ['--host', site.listenHost, '--sql-port', `${sqlPort}`, '--status-port', `${statusPort}`];
+    super('node', name, site, port, () =>
+      start(['--data-dir', directory, '--addr', `${site.host}:${port}`, ...serves]),
+    );
+    this.directory = directory;
+    this.#sqlPort = sqlPort;
+    this.#statusPort = statusPort;
+  }
+
+  override get sqlPort(): number {
+    return this.#sqlPort;
+  }
+
+  override get statusPort(): number {
+    return this.#statusPort;
   }
 }
 
 export interface ClusterProcesses {
+  /** The nodes are also listed in `drivers`, `stores` and `gateways`. */
+  readonly nodes: readonly NodeProcess[];
   readonly directory: string;
   /** The first PD member. */
   readonly pd: Member;
@@ -111,14 +156,14 @@ export interface ClusterProcesses {
   readonly members: readonly Member[];
   /** Starts further stores, and adds them to `stores` and `members`. */
   addStores(count: number): Promise<void>;
-  /** SIGTERM in the order sql, binlog and columnar, stores, pd; removes a temporary directory. */
-  stop(): Promise<void>;
+  /** Sends the signal, by default SIGTERM, from the gateways down to PD. Removes a temporary directory. */
+  stop(signal?: NodeJS.Signals): Promise<void>;
 }
 
 /** The `environment` of a cluster whose PD and stores stand in for TiKV. */
 export const TIKV_ONLY = { SHOAL_PD_TIKV_ONLY: 'on', SHOAL_STORE_TIKV_ONLY: 'on' } as const;
 
-const LOOPBACK: Site = { host: '127.0.0.1', listenHost: '127.0.0.1', wrapper: [] };
+export const LOOPBACK: Site = { host: '127.0.0.1', listenHost: '127.0.0.1', wrapper: [] };
 
 function driverName(index: number): string {
   return index === 0 ? 'pd' : `pd${index + 1}`;
@@ -138,32 +183,58 @@ async function planTikvNodes(options: ClusterOptions, directory: string): Promis
     programs: findTikvPrograms(tikvFolder),
     directory,
     pd: await placesOf(options.drivers ?? 1, driverName),
-    stores: await placesOf(Math.max(TIKV_STORES, options.stores), (i) => `store${i + 1}`),
+    stores: await placesOf(Math.max(TIKV_STORES, options.stores ?? 0), (i) => `store${i + 1}`),
   });
+}
+
+function roleOptionsOf(options: ClusterOptions, name: string): RoleOptions {
+  return {
+    wrapper: options.siteOf?.(name).wrapper,
+    nodeArguments: options.nodeArguments?.(name),
+    environment: options.environment,
+    checkout: options.checkoutOf?.(name),
+  };
+}
+
+/** Takes three of `ports` for each node. */
+function makeNodes(options: ClusterOptions, directory: string, ports: number[]): readonly NodeProcess[] {
+  const nodes: NodeProcess[] = [];
+  while (nodes.length < (options.nodes ?? 0)) {
+    const name = `node${nodes.length + 1}`;
+    const joins = nodes[0] === undefined ? [] : ['--join', nodes[0].address];
+    const start = (args: readonly string[]): Promise<RoleProcess> =>
+      startRole('start', [...args, ...joins, ...(options.argumentsOf?.(name) ?? [])], roleOptionsOf(options, name));
+    nodes.push(
+      new NodeProcess(name, options.siteOf?.(name) ?? LOOPBACK, join(directory, name), ports.splice(-3), start),
+    );
+  }
+  return nodes;
 }
 
 /** Starts everything and waits until it is ready; ends what was started when something fails. */
 export async function startCluster(options: ClusterOptions): Promise<ClusterProcesses> {
+  const { nodes: nodeCount = 0, stores: storeCount = 0, gateways: gatewayCount = 0 } = options;
+  if (isOnTikv && nodeCount > 0) throw new Error('nodes cannot run on TiKV');
   const directory = options.directory ?? (await mkdtemp(join(tmpdir(), 'shoal-cluster-')));
-  const driverCount = options.drivers ?? 1;
+  const driverCount = nodeCount > 0 ? 0 : (options.drivers ?? 1);
   const { binlogs: binlogCount = 0, columnars: columnarCount = 0 } = options;
-  const ports = await freePorts(driverCount + options.stores + options.gateways + binlogCount + columnarCount);
+  const ports = await freePorts(3 * nodeCount + driverCount + storeCount + gatewayCount + binlogCount + columnarCount);
+  const nodes = makeNodes(options, directory, ports);
   const siteOf = options.siteOf ?? (() => LOOPBACK);
   const make = (kind: MemberKind, name: string, args: (address: string) => readonly string[]): Member => {
     const site = siteOf(name);
     const port = ports.pop() ?? 0;
     return new Member(kind, name, site, port, () =>
-      startRole(kind, [...args(`${site.host}:${port}`), '--status-port', '0', ...(options.argumentsOf?.(name) ?? [])], {
-        wrapper: site.wrapper,
-        nodeArguments: options.nodeArguments?.(name),
-        environment: options.environment,
-        checkout: options.checkoutOf?.(name),
-      }),
+      startRole(
+        kind,
+        [...args(`${site.host}:${port}`), '--status-port', '0', ...(options.argumentsOf?.(name) ?? [])],
+        roleOptionsOf(options, name),
+      ),
     );
   };
-  const nodes = isOnTikv ? await planTikvNodes(options, directory) : [];
+  const tikvNodes = isOnTikv ? await planTikvNodes(options, directory) : [];
   const ofTikv = (kind: MemberKind): Member[] =>
-    nodes
+    tikvNodes
       .filter(({ role }) => role === kind)
       .map((node) => new Member(kind, node.name, LOOPBACK, node.port, () => startTikvNode(node)));
   const makeDriver = (i: number): Member => {
@@ -175,16 +246,17 @@ export async function startCluster(options: ClusterOptions): Promise<ClusterProc
     });
   };
   const drivers: Member[] = isOnTikv ? ofTikv('pd') : Array.from({ length: driverCount }, (_, i) => makeDriver(i));
-  const [pd] = drivers;
+  const allDrivers = [...nodes, ...drivers];
+  const [pd] = allDrivers;
   if (pd === undefined) throw new Error('a cluster has a placement driver');
-  const pdAddress = drivers.map((driver) => `${driver.host}:${driver.port}`).join(',');
+  const pdAddress = allDrivers.map(({ address }) => address).join(',');
   const makeStore = (i: number): Member => {
     const name = `store${i + 1}`;
     const own = ['--pd', pdAddress, '--data-dir', join(directory, name), ...(options.storeArguments ?? [])];
     return make('store', name, (address) => ['--addr', address, ...own]);
   };
-  const stores = isOnTikv ? ofTikv('store') : Array.from({ length: options.stores }, (_, i) => makeStore(i));
-  const gateways = Array.from({ length: options.gateways }, (_, i) => {
+  const stores = isOnTikv ? ofTikv('store') : Array.from({ length: storeCount }, (_, i) => makeStore(i));
+  const gateways = Array.from({ length: gatewayCount }, (_, i) => {
     const name = `sql${i + 1}`;
     const own = ['--pd', pdAddress, '--data-dir', join(directory, name), ...(options.sqlArguments ?? [])];
     return make('sql', name, (address) => {
@@ -200,18 +272,20 @@ export async function startCluster(options: ClusterOptions): Promise<ClusterProc
     });
   const binlogs = followers('binlog', binlogCount);
   const columnars = followers('columnar', columnarCount);
-  const members = [...drivers, ...stores, ...gateways, ...binlogs, ...columnars];
+  const allStores = [...nodes, ...stores];
+  const members = [...nodes, ...drivers, ...stores, ...gateways, ...binlogs, ...columnars];
   const endAll = async (signal: NodeJS.Signals): Promise<void> => {
     await Promise.all(gateways.map((member) => member.end(signal)));
     await Promise.all([...binlogs, ...columnars].map((member) => member.end(signal)));
     // TiKV's graceful shutdown is slow, and has no time limit.
-    for (const group of [stores, drivers])
+    for (const group of [stores, allDrivers])
       await Promise.all(group.map((member) => member.end(isOnTikv ? 'SIGKILL' : signal)));
   };
   try {
+    for (const node of nodes) await node.start();
     await Promise.all(drivers.map((member) => member.start()));
     await Promise.all(stores.map((member) => member.start()));
-    if (isOnTikv && !(await untilTikvReplicates(nodes))) throw new Error('the regions did not get three replicas');
+    if (isOnTikv && !(await untilTikvReplicates(tikvNodes))) throw new Error('the regions did not get three replicas');
     await Promise.all([...gateways, ...binlogs, ...columnars].map((member) => member.start()));
   } catch (error) {
     await endAll('SIGKILL');
@@ -220,9 +294,10 @@ export async function startCluster(options: ClusterOptions): Promise<ClusterProc
   return {
     directory,
     pd,
-    drivers,
-    stores,
-    gateways,
+    nodes,
+    drivers: allDrivers,
+    stores: allStores,
+    gateways: [...nodes, ...gateways],
     binlogs,
     columnars,
     members,
@@ -230,12 +305,11 @@ export async function startCluster(options: ClusterOptions): Promise<ClusterProc
       if (isOnTikv) throw new Error('stores cannot be added to a test cluster on TiKV');
       ports.push(...(await freePorts(count)));
       const added = Array.from({ length: count }, (_, i) => makeStore(stores.length + i));
-      stores.push(...added);
-      members.push(...added);
+      for (const list of [stores, allStores, members]) list.push(...added);
       await Promise.all(added.map((member) => member.start()));
     },
-    stop: async () => {
-      await endAll('SIGTERM');
+    stop: async (signal = 'SIGTERM') => {
+      await endAll(signal);
       if (options.directory === undefined) await rm(directory, { recursive: true, force: true });
     },
   };

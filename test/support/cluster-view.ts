@@ -8,6 +8,7 @@ import { isOnTikv } from './tikv.ts';
 export interface ClusterStatus {
   /** Absent where there is only one. */
   readonly isLeader?: boolean;
+  readonly members: readonly { readonly memberId: number; readonly address: string; readonly isLearner: boolean }[];
   readonly stores: readonly { readonly storeId: number; readonly address: string }[];
   readonly regions: readonly {
     readonly regionId: number;
@@ -26,7 +27,7 @@ export async function leadingDriver({
   for (;;) {
     for (const driver of drivers) {
       const status = await statusOf(driver).catch(() => undefined);
-      if (status !== undefined && status.isLeader !== false) return { driver, status };
+      if (Array.isArray(status?.regions) && status.isLeader !== false) return { driver, status };
     }
     await delay(POLL_MS);
   }
@@ -51,12 +52,17 @@ async function statusOf({ host, statusPort }: Member): Promise<ClusterStatus> {
   return (await answer.json()) as ClusterStatus;
 }
 
-/** Waits until every region has a leader and `voters` voters. */
+/** Waits until every region has a leader and `voters` voters. On nodes, PD must have as many. */
 export async function untilReplicated(cluster: ClusterProcesses, voters: number, limitMs = 60_000): Promise<void> {
   const endMs = performance.now() + limitMs;
   for (;;) {
-    const { regions } = await clusterStatus(cluster);
-    if (regions.length > 0 && regions.every((region) => region.voters === voters && region.leaderStoreId !== null))
+    const { regions, members } = await clusterStatus(cluster);
+    const hasPd = cluster.nodes.length === 0 || members.filter(({ isLearner }) => !isLearner).length >= voters;
+    if (
+      hasPd &&
+      regions.length > 0 &&
+      regions.every((region) => region.voters === voters && region.leaderStoreId !== null)
+    )
       return;
     if (performance.now() > endMs)
       throw new Error(`not ${voters} replicas within ${limitMs} ms: ${JSON.stringify(regions)}`);

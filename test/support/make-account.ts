@@ -8,14 +8,14 @@ export const USER = 'chaos';
 export const PASSWORD = 'chaos';
 
 /** mysql://user:password@host:port of the account. */
-export function urlOf({ host, port }: Member): string {
-  return `mysql://${USER}:${PASSWORD}@${host}:${port}`;
+export function urlOf({ host, sqlPort }: Member): string {
+  return `mysql://${USER}:${PASSWORD}@${host}:${sqlPort}`;
 }
 
 /** Made by a process that runs where the gateway is, started through `wrapper`. */
 export function makeAccount(gateway: Member, wrapper: readonly string[]): void {
   const script = join(import.meta.dirname, 'make-account-script.js');
-  const words = [...wrapper, process.execPath, script, String(gateway.port), USER, PASSWORD];
+  const words = [...wrapper, process.execPath, script, String(gateway.sqlPort), USER, PASSWORD];
   const { status, stderr } = spawnSync(words[0] ?? '', words.slice(1), { encoding: 'utf8' });
   if (status !== 0) throw new Error(`no account could be made: ${stderr}`);
 }

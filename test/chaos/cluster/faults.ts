@@ -102,13 +102,18 @@ function planCommonFaults(
     const groups = [cluster.stores, cluster.stores, cluster.stores, cluster.gateways, cluster.drivers];
     for (const followers of [cluster.binlogs, cluster.columnars]) if (followers.length > 0) groups.push(followers);
     const any = groups[random.below(groups.length)];
-    const group = aim === undefined ? any : cluster.members.filter((member) => member.kind === aim);
+    const group = aim === undefined ? any : membersOf(cluster, aim);
     const member = group?.[random.below(group.length)];
     if (member === undefined || faults.some((fault) => fault.member === member)) continue;
     const isDamage = kind === 'kill' && member.kind === 'columnar' && random.below(2) === 0;
     faults.push({ ...timing(), kind: isDamage ? 'damage' : kind, member });
   }
   return faults;
+}
+
+/** A node has every role except the columnar one. */
+function membersOf({ members }: ClusterProcesses, role: MemberKind): readonly Member[] {
+  return members.filter(({ kind }) => kind === role || (kind === 'node' && role !== 'columnar'));
 }
 
 export function describeFaults(faults: readonly Fault[]): string {

@@ -3,6 +3,7 @@
  *                                    [--columnars 0] [--clients 8] [--aim pd|store|sql|binlog|columnar] [--partial]`
  *
  * The cluster chaos test. PD members, stores and SQL gateways run as processes, each in its own network where possible.
+ * `--nodes` in place of `--cluster` runs three nodes instead.
  *
  * In each round, bank and list-append transactions run on all gateways. Meanwhile members are killed with SIGKILL,
  * paused or partitioned, their disks fill up or stall, a sole PD is restored from a backup, and regions split and
@@ -24,7 +25,7 @@ import { parseArgs } from 'node:util';
 import { SeededRandom } from '../../../base/index.ts';
 import { AttachedReplica } from '../../ecosystem/replica/attached-replica.ts';
 import { type ClusterProcesses, type MemberKind, startCluster } from '../../support/cluster-process.ts';
-import { regionCount } from '../../support/cluster-view.ts';
+import { regionCount, untilReplicated } from '../../support/cluster-view.ts';
 import { Disks } from '../../support/disks.ts';
 import { makeAccount, urlOf } from '../../support/make-account.ts';
 import { Networks } from '../../support/networks.ts';
@@ -41,6 +42,7 @@ import { inflictPartialFault, planPartialFault } from './partial-faults.ts';
 import { Round } from './round.ts';
 import { TimestampWatch } from './timestamps.ts';
 
+const NODES = 3;
 const ROUNDS_PER_AUDIT = 10;
 const ROUNDS_PER_BACKUP = 5;
 const ROUNDS_PER_PARTIAL_FAULT = 6;
@@ -58,6 +60,7 @@ const CHECK_PAUSE_MS = 200;
 interface Settings {
   readonly rounds: number;
   readonly seed: number;
+  readonly nodes: number;
   readonly drivers: number;
   readonly stores: number;
   readonly gateways: number;
@@ -71,15 +74,17 @@ interface Settings {
 }
 
 function settingsOf(argv: readonly string[]): Settings {
+  const hasNodes = argv.includes('--nodes');
   const { values } = parseArgs({
     args: [...argv],
     options: {
       cluster: { type: 'boolean' },
+      nodes: { type: 'boolean' },
       rounds: { type: 'string', default: '100' },
       seed: { type: 'string' },
       drivers: { type: 'string', default: isOnTikv ? '3' : '1' },
-      stores: { type: 'string', default: '3' },
-      gateways: { type: 'string', default: '2' },
+      stores: { type: 'string', default: hasNodes ? '0' : '3' },
+      gateways: { type: 'string', default: hasNodes ? '0' : '2' },
       binlogs: { type: 'string', default: isOnTikv ? '1' : '0' },
       columnars: { type: 'string', default: '0' },
       clients: { type: 'string', default: '8' },
@@ -92,7 +97,8 @@ function settingsOf(argv: readonly string[]): Settings {
     isPartial: values.partial === true,
     rounds: Number(values.rounds),
     seed: Number(values.seed ?? Math.floor(Math.random() * 2 ** 31)),
-    drivers: Number(values.drivers),
+    nodes: hasNodes ? NODES : 0,
+    drivers: hasNodes ? 0 : Number(values.drivers),
     stores: Number(values.stores),
     gateways: Number(values.gateways),
     binlogs: Number(values.binlogs),
@@ -145,7 +151,9 @@ async function runRounds(tools: Tools, settings: Settings, timestamps: Timestamp
     const run = new Round(cluster.gateways, bank, lists, random);
     const inflicted = faults.map((fault) => inflict(fault, tools, random.fork()));
     if (partial !== undefined)
-      inflicted.push(inflictPartialFault(partial, tools, random.fork(), () => run.untilWrites(`despite ${described}`)));
+      inflicted.push(
+        inflictPartialFault(partial, tools, random.fork(), (except) => run.untilWrites(`despite ${described}`, except)),
+      );
     const recoveryMs = await run.run(settings.clients, inflicted).catch((error: unknown) => {
       console.log(`round ${round}: ${described}; what clients were told last:\n${run.lastErrors.join('\n')}`);
       throw error;
@@ -188,7 +196,7 @@ async function auditAll(url: string, bank: Bank): Promise<void> {
 /** Prints `N passed, N failed` and returns the exit status. */
 export async function runCluster(argv: readonly string[]): Promise<number> {
   const settings = settingsOf(argv);
-  const names = ['pd'];
+  const names = settings.nodes === 0 ? ['pd'] : Array.from({ length: settings.nodes }, (_, i) => `node${i + 1}`);
   for (let i = 2; i <= settings.drivers; i++) names.push(`pd${i}`);
   for (let i = 1; i <= settings.stores; i++) names.push(`store${i}`);
   for (let i = 1; i <= settings.gateways; i++) names.push(`sql${i}`);
@@ -203,7 +211,7 @@ export async function runCluster(argv: readonly string[]): Promise<number> {
     ? undefined
     : Disks.make(
         directory,
-        names.filter((name) => name.startsWith('store') || (name.startsWith('pd') && settings.drivers > 2)),
+        names.filter((name) => /^(node|store)/.test(name) || (name.startsWith('pd') && settings.drivers > 2)),
       );
   if (disks === undefined && !isOnTikv)
     console.log('no disks can be made here (Linux, root, loop devices): none fills up or stalls');
@@ -221,6 +229,7 @@ export async function runCluster(argv: readonly string[]): Promise<number> {
       tikv: SMALL_TIKV_REGIONS,
       ...(siteOf && { siteOf }),
     });
+    if (settings.nodes > 0) await untilReplicated(cluster, settings.nodes);
     timestamps = new TimestampWatch(cluster);
     if (isOnTikv && settings.binlogs > 0) replica = await AttachedReplica.start(cluster.gateways[0]?.port ?? 0);
     await runRounds({ cluster, networks, disks, aim: settings.aim }, settings, timestamps);

@@ -7,6 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { SeededRandom } from '../../../base/index.ts';
 import type { Member } from '../../support/cluster-process.ts';
 import { busiestStore, clusterStatus, leadingDriver } from '../../support/cluster-view.ts';
+import { placeLeaders, withPd } from '../../support/leader-placement.ts';
 import { WrongResult } from './client.ts';
 import type { Tools } from './faults.ts';
 
@@ -40,17 +41,21 @@ export function planPartialFault(
   return aimed.length === 0 ? undefined : aimed[random.below(aimed.length)];
 }
 
-/** `untilWrites` resolves once every gateway has acknowledged further writes, and rejects if that takes too long. */
+/** Resolves once every gateway but `except` has acknowledged further writes, and rejects if that takes too long. */
+type UntilWrites = (except?: readonly Member[]) => Promise<unknown>;
+
 export async function inflictPartialFault(
   { kind, victim }: PartialFault,
   tools: Tools,
   random: SeededRandom,
-  untilWrites: () => Promise<unknown>,
+  untilWrites: UntilWrites,
 ): Promise<void> {
   const { cluster, networks, disks } = tools;
+  if (cluster.nodes.length > 0 && (kind === 'no link to PD' || kind === 'no link from a gateway'))
+    return await cutTwoNodes(tools, kind, untilWrites);
   const member = victim === 'store' ? await busiestStore(cluster) : (await leadingDriver(cluster)).driver;
   const { name } = member;
-  const untilReplaced = (): Promise<unknown> => untilLeadsNothing(tools, member).then(untilWrites);
+  const untilReplaced = (): Promise<unknown> => untilLeadsNothing(tools, member, victim).then(() => untilWrites());
   switch (kind) {
     case 'full disk':
       disks?.fill(name, random.below(MAX_LEFT_BYTES));
@@ -66,7 +71,11 @@ export async function inflictPartialFault(
       return;
     case 'stalling disk':
       // The syncs between two stalls are fast, so the leaders may stay.
-      return await whileStalling(tools, name, delay(ONSET_MS).then(untilWrites));
+      return await whileStalling(
+        tools,
+        name,
+        delay(ONSET_MS).then(() => untilWrites()),
+      );
     case 'no link to PD':
       for (const driver of cluster.drivers) networks?.cutLink(name, driver.name);
       await untilReplaced();
@@ -74,15 +83,32 @@ export async function inflictPartialFault(
       return;
     case 'no link from a gateway':
       for (const gateway of cluster.gateways) networks?.cutLink(gateway.name, name);
-      await delay(ONSET_MS).then(untilWrites);
+      await delay(ONSET_MS).then(() => untilWrites());
       for (const gateway of cluster.gateways) networks?.healLink(gateway.name, name);
       return;
   }
 }
 
-async function untilLeadsNothing({ cluster }: Tools, member: Member): Promise<void> {
+/**
+ * Moves all regions to a node that does not lead PD, and cuts its link to the PD leader or to the third node. Without
+ * the PD leader a node gets no timestamps, so only the others must write then.
+ */
+async function cutTwoNodes(tools: Tools, kind: PartialFault['kind'], untilWrites: UntilWrites): Promise<void> {
+  const { cluster, networks } = tools;
+  const { driver } = await leadingDriver(cluster);
+  const [victim, third] = cluster.nodes.filter((node) => node !== driver);
+  if (victim === undefined || third === undefined) throw new Error('a partial failure needs three nodes');
+  const other = kind === 'no link to PD' ? driver : third;
+  await withPd(cluster, (pd) => placeLeaders(pd, () => victim.address));
+  networks?.cutLink(victim.name, other.name);
+  await delay(ONSET_MS);
+  await untilWrites(other === driver ? [victim] : []);
+  networks?.healLink(victim.name, other.name);
+}
+
+async function untilLeadsNothing({ cluster }: Tools, member: Member, role: PartialFault['victim']): Promise<void> {
   const leads = async (): Promise<boolean> => {
-    if (member.kind === 'pd') return (await leadingDriver(cluster)).driver === member;
+    if (role === 'pd') return (await leadingDriver(cluster)).driver === member;
     const { stores, regions } = await clusterStatus(cluster);
     const storeId = stores.find(({ address }) => address === `${member.host}:${member.port}`)?.storeId;
     return regions.some(({ leaderStoreId }) => leaderStoreId === storeId);

@@ -66,10 +66,12 @@ export class Round {
     return await this.untilWrites('after everything healed');
   }
 
-  /** Returns the time until every gateway has acknowledged further writes. `when` is for the error message. */
-  async untilWrites(when: string): Promise<number> {
+  /** Returns the time until every gateway but `except` has acknowledged further writes. `when` is for the error. */
+  async untilWrites(when: string, except: readonly Member[] = []): Promise<number> {
     const beganAt = performance.now();
-    const acknowledged = new Map(this.#gateways.map((gateway) => [gateway, 0]));
+    const acknowledged = new Map(
+      this.#gateways.filter((gateway) => !except.includes(gateway)).map((gateway) => [gateway, 0]),
+    );
     this.#acknowledged = acknowledged;
     for (;;) {
       await delay(20);
@@ -110,7 +112,8 @@ export class Round {
           ? await this.#bank.step(client, random)
           : await this.#lists.step(client, random);
         const counts = this.#acknowledged;
-        if (outcome === 'committed') counts?.set(gateway, (counts.get(gateway) ?? 0) + 1);
+        if (outcome === 'committed' && counts?.has(gateway) === true)
+          counts.set(gateway, (counts.get(gateway) ?? 0) + 1);
       }
     } finally {
       client.close();

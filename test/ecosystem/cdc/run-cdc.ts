@@ -1,5 +1,5 @@
 /**
- * `npm run test:ecosystem -- cdc [NAME…] [--source shoal|cluster|tikv-only|mysql|mysql://…] [--seed N]
+ * `npm run test:ecosystem -- cdc [NAME…] [--source shoal|cluster|nodes|tikv-only|mysql|mysql://…] [--seed N]
  * [--transactions N] [--patience SECONDS]`
  *
  * Real binlog consumers replicate from a server during a mixed workload, and are stopped and resumed. Then each

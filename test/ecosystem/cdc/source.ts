@@ -5,6 +5,9 @@
 
 import mysql, { type Connection, type RowDataPacket } from 'mysql2/promise';
 import { startCluster, TIKV_ONLY } from '../../support/cluster-process.ts';
+import { untilReplicated } from '../../support/cluster-view.ts';
+import { placeLeaders, withPd } from '../../support/leader-placement.ts';
+import { startNodes } from '../../support/node-cluster.ts';
 import { startServer } from '../../support/server-process.ts';
 import { SMALL_TIKV_REGIONS } from '../../support/tikv.ts';
 import type { LogPosition, Source } from './consumer.ts';
@@ -53,6 +56,31 @@ async function openCluster(environment: Readonly<Record<string, string>>): Promi
   };
 }
 
+/** Three nodes with small regions. The clients use the last one, and the others are killed while they lead all regions. */
+async function openNodes(): Promise<RunningSource> {
+  const cluster = await startNodes(3, { environment: SMALL_REGIONS });
+  const [used, others] = [cluster.nodes[2]!, cluster.nodes.slice(0, 2)];
+  const lead = (address: string): Promise<void> => withPd(cluster, (pd) => placeLeaders(pd, () => address));
+  await untilReplicated(cluster, 3);
+  await untilLogged(used.url);
+  await lead(used.address);
+  let kills = 0;
+  return {
+    url: used.url,
+    disturb: async () => {
+      for (const node of others) {
+        await lead(node.address);
+        await node.end('SIGKILL');
+        await node.start();
+        kills++;
+      }
+      await lead(used.address);
+    },
+    faults: () => `${kills} times the leading node was killed`,
+    stop: () => cluster.stop(),
+  };
+}
+
 /** Waits until the gateway has found a binlog node. */
 async function untilLogged(url: string): Promise<void> {
   const connection = await mysql.createConnection(url);
@@ -65,14 +93,15 @@ async function untilLogged(url: string): Promise<void> {
   await connection.end();
 }
 
-/** `shoal`, `cluster`, `tikv-only` (a cluster in that mode), `mysql` or an address. */
+/** `shoal`, `cluster`, `nodes`, `tikv-only` (a cluster in that mode), `mysql` or an address. */
 export async function openSource(name: string): Promise<RunningSource> {
   if (name.startsWith('mysql://')) return { url: name, stop: async () => undefined };
   if (name === 'shoal') return startServer({ environment: SMALL_REGIONS });
   if (name === 'cluster') return openCluster(SMALL_REGIONS);
+  if (name === 'nodes') return openNodes();
   if (name === 'tikv-only') return openCluster({ ...SMALL_REGIONS, ...TIKV_ONLY });
   if (name !== 'mysql')
-    throw new Error(`no source ${name}: shoal, cluster, tikv-only, mysql or mysql://user@host:port`);
+    throw new Error(`no source ${name}: shoal, cluster, nodes, tikv-only, mysql or mysql://user@host:port`);
   const server = await startWithGtids(3000, ['--binlog-row-metadata=FULL']);
   return { url: `mysql://root@127.0.0.1:${server.port}`, stop: () => server.stop() };
 }

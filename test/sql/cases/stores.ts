@@ -1,6 +1,7 @@
 /**
- * The stores that the SQL cases run on. `SHOAL_TEST_STORE` chooses one: `memory` (the default), `leveldb` or `cluster`.
- * With `TEST_TIKV_DIR`, the default is a cluster of TiKV. `SHOAL_TEST_SHORTCUTS=off` turns off their caches and shortcuts.
+ * The stores that the SQL cases run on. `SHOAL_TEST_STORE` chooses one: `memory` (the default), `leveldb`, `cluster`
+ * or `nodes`. With `TEST_TIKV_DIR`, the default is a cluster of TiKV. `SHOAL_TEST_SHORTCUTS=off` turns off
+ * their caches and shortcuts.
  */
 
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -20,8 +21,10 @@ import {
 } from '../../../tikv-lite/index.ts';
 import { GrpcStoreClient } from '../../../tikv-lite/server/index.ts';
 import { startCluster } from '../../support/cluster-process.ts';
+import { pauseSchedulers, placeLeaders } from '../../support/leader-placement.ts';
 import { isOnTikv } from '../../support/tikv.ts';
 import { openTestStorage } from '../support/test-storage.ts';
+import type { OwnNode } from './own-node.ts';
 
 export interface CaseStores {
   /** Other gateways could use the same storage, so schema changes take the steps that they take in a cluster. */
@@ -33,6 +36,8 @@ export interface CaseStores {
 
 const { clock, timers, random } = realEnv;
 const shortcuts = process.env['SHOAL_TEST_SHORTCUTS'] !== 'off';
+const shortcutsSetting = shortcuts ? 'on' : 'off';
+const logger = createLogger({ level: 'error' });
 const REPLICAS = 3;
 /** The rows of these tables begin a region, so that rows, indexes and the catalog are in different regions. */
 const SPLIT_TABLES = Array.from({ length: 12 }, (_, i) => (2 * i + 1) as TableId);
@@ -56,27 +61,42 @@ async function untilReplicated(cluster: ClusterView): Promise<void> {
   }
 }
 
-/** A PD and three stores in processes of their own. The gateway is the test's process. */
-async function openCluster(): Promise<CaseStores> {
-  const opened = new Opened();
-  const logger = createLogger({ level: 'error' });
-  const storeArguments = ['--shortcuts', shortcuts ? 'on' : 'off'];
+/** Starts a PD and three stores in processes of their own. */
+async function startRoles(opened: Opened): Promise<GrpcPdClient> {
+  const storeArguments = ['--shortcuts', shortcutsSetting];
   const processes = opened.add(await startCluster({ stores: REPLICAS, gateways: 0, storeArguments }), (it) =>
     it.stop(),
   );
   const endpoints = [`${processes.pd.host}:${processes.pd.port}`];
-  const pd = opened.add(await GrpcPdClient.connect({ endpoints, clock, timers, logger }), (it) => it.close());
+  return opened.add(await GrpcPdClient.connect({ endpoints, clock, timers, logger }), (it) => it.close());
+}
+
+/** The node leads all regions for every second file, and a changing third of them for the others. */
+function placeLeadersFor(file: number, { pd, addresses }: OwnNode): Promise<void> {
+  return placeLeaders(pd, (region) => addresses[file % 2 === 0 ? 0 : (file + region) % REPLICAS] ?? '');
+}
+
+/** The gateway is the test's process. */
+async function openCluster(kind: 'cluster' | 'nodes'): Promise<CaseStores> {
+  const opened = new Opened();
+  // The other configurations need not load the code of a whole server.
+  const own =
+    kind === 'nodes' ? await (await import('./own-node.ts')).openOwnNode(shortcutsSetting, logger, opened) : undefined;
+  const pd = own?.pd ?? (await startRoles(opened));
   const stores = opened.add(new GrpcStoreClient({ pd, clock, timers, logger }), (it) => it.close());
-  const options = { pd, stores, clock, timers, random, isTikv: isOnTikv };
+  const options = { pd, stores, ownStore: own?.node.own, clock, timers, random, isTikv: isOnTikv };
   const storage = opened.add(openClusterStorage(options), (it) => it.close());
   await untilServed({ storage, timers, logger });
   const cluster = clusterViewOf(pd);
   await untilReplicated(cluster);
-  await cluster.scatter((await cluster.split(SPLIT_TABLES.map(recordPrefix))).regionIds);
+  const { regionIds } = await cluster.split(SPLIT_TABLES.map(recordPrefix));
+  await (own === undefined ? cluster.scatter(regionIds) : pauseSchedulers(pd));
+  let files = 0;
   return {
     isShared: true,
     empty: async (ofFile) => {
       await storage.destroyRange(ALL_DATA);
+      if (own !== undefined) await placeLeadersFor(files++, own);
       return ofFile.add(openClusterStorage(options), (it) => it.close());
     },
     close: () => opened.close(),
@@ -84,9 +104,9 @@ async function openCluster(): Promise<CaseStores> {
 }
 
 export async function openCaseStores(kind: string): Promise<CaseStores> {
-  if (kind === 'cluster') return openCluster();
+  if (kind === 'cluster' || kind === 'nodes') return openCluster(kind);
   if (kind !== 'memory' && kind !== 'leveldb')
-    throw new Error(`SHOAL_TEST_STORE is memory, leveldb or cluster: ${kind}`);
+    throw new Error(`SHOAL_TEST_STORE is memory, leveldb, cluster or nodes: ${kind}`);
   const empty = kind === 'memory' ? () => openTestStorage({ shortcuts }) : openLevelDb;
   return { isShared: false, empty, close: async () => undefined };
 }

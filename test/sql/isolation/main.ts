@@ -11,7 +11,7 @@ import { Target } from './target.ts';
 
 const USAGE = `usage: npm run test:isolation -- scenarios [--rewrite] [WORD…] [TARGET]
        npm run test:isolation -- random [--seed 1] [--count 100] [--no-shrink] [TARGET]
-TARGET is --on shoal (the default), --on cluster, --on mysql, --on tikv, or --url URL once for each gateway.
+TARGET is --on shoal (the default), --on cluster, --on nodes, --on mysql, --on tikv, or --url URL once for each gateway.
 --on tikv uses the TiKV-only mode, unless --pd ADDRESS names the PD of a TiKV cluster or --url its gateways.
 --jobs N plays several at a time.`;
 
@@ -87,13 +87,14 @@ async function runRandom(target: Target): Promise<number> {
   return totals.fault;
 }
 
-function openTarget(system: System): Promise<Target> {
+function openTarget(system: System | 'nodes'): Promise<Target> {
   if (values.url !== undefined) return Target.at(values.url, { isTikv: system === 'tikv' });
+  if (system === 'nodes') return Target.onNodes();
   return values.pd === undefined ? Target.start(system) : Target.onTikv(values.pd);
 }
 
 const [command, ...words] = positionals;
-const system = SYSTEMS.find((each) => each === values.on);
+const system = [...SYSTEMS, 'nodes' as const].find((each) => each === values.on);
 const hasStrayPd = values.pd !== undefined && (system !== 'tikv' || values.url !== undefined);
 if (system === undefined || hasStrayPd || (command !== 'scenarios' && command !== 'random')) {
   print(USAGE);

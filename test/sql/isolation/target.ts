@@ -5,8 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import mysql, { type Connection } from 'mysql2/promise';
 import { startCluster, TIKV_ONLY } from '../../support/cluster-process.ts';
+import { untilReplicated } from '../../support/cluster-view.ts';
 import { freePorts } from '../../support/free-ports.ts';
 import { startMySql } from '../../support/mysql-server.ts';
+import { startNodes } from '../../support/node-cluster.ts';
 import { PlaygroundProcess } from '../../support/playground-process.ts';
 import { type RoleProcess, startRole } from '../../support/role-process.ts';
 import { startStoreServer, startTikvOnlyServer } from '../support/store-server.ts';
@@ -92,6 +94,21 @@ export class Target {
       );
     } catch (error) {
       await stop();
+      throw error;
+    }
+  }
+
+  /** Starts three nodes. Sessions are on different nodes, so a leader is local for one of them and remote for the others. */
+  static async onNodes(): Promise<Target> {
+    const cluster = await startNodes(3);
+    try {
+      await untilReplicated(cluster, 3);
+      return await Target.at(
+        cluster.nodes.map(({ url }) => url),
+        { stop: cluster.stop },
+      );
+    } catch (error) {
+      await cluster.stop();
       throw error;
     }
   }

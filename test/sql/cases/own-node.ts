@@ -1,0 +1,42 @@
+/**
+ * A cluster in which the test's process is a node, with PD and one of the three stores. The other two stores have no
+ * gateway, because the corpus erases all data between its files.
+ */
+
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type Logger, Opened, realEnv } from '../../../base/index.ts';
+import { configSchema } from '../../../cli/config.ts';
+import { memorySettings } from '../../../cli/memory-settings.ts';
+import { openPdPart, untilLeadingAlone } from '../../../cli/roles/pd.ts';
+import { RoleServer } from '../../../cli/roles/role-server.ts';
+import { openStorePart, type StorePart } from '../../../cli/roles/store.ts';
+import { freePorts } from '../../support/free-ports.ts';
+import { startRole } from '../../support/role-process.ts';
+
+export interface OwnNode extends StorePart {
+  /** The addresses of the stores, beginning with the one in this process. */
+  readonly addresses: readonly string[];
+}
+
+export async function openOwnNode(shortcuts: string, log: Logger, opened: Opened): Promise<OwnNode> {
+  const parent = opened.add(await mkdtemp(join(tmpdir(), 'shoal-cases-')), (it) => rm(it, { recursive: true }));
+  const addresses = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+  const [addr = '', ...others] = addresses;
+  const directory = join(parent, 'node');
+  const given = configSchema.parse({ store: { addr, shortcuts, 'data-dir': directory } });
+  const { config, memory } = memorySettings('start', given, realEnv.host, log);
+  const server = await RoleServer.open({ env: realEnv, config, log, memory }, config.store, opened);
+  const { member } = await openPdPart(server, { ...config.pd, 'data-dir': join(parent, 'pd') }, opened);
+  const ofStore = opened.add(new Opened(), (it) => it.close());
+  await server.listen(opened);
+  await untilLeadingAlone(realEnv, member);
+  const store = await openStorePart(server, { directory, endpoints: [addr], ownMember: member }, ofStore);
+  await store.node.registered;
+  for (const [i, address] of others.entries()) {
+    const own = ['--addr', address, '--data-dir', join(parent, `store${i}`), '--status-port', '0'];
+    opened.add(await startRole('store', [...own, '--pd', addr, '--shortcuts', shortcuts]), (it) => it.end('SIGKILL'));
+  }
+  return { ...store, addresses };
+}
