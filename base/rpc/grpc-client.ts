@@ -223,6 +223,20 @@ export class GrpcChannel {
   }
 }
 
+/** Makes a call on a connection of its own. */
+export async function callOnce<S extends ServiceDefinition, T>(
+  options: GrpcChannelOptions,
+  service: S,
+  call: (client: ServiceClient<S>) => Promise<T>,
+): Promise<T> {
+  const channel = new GrpcChannel(options);
+  try {
+    return await call(channel.client(service));
+  } finally {
+    channel.close();
+  }
+}
+
 function streamOf(
   security: ClientSecurity,
   call: GrpcCall,

@@ -108,16 +108,17 @@ export class GrpcServer {
 
   /**
    * Makes a service return UNAVAILABLE until it is added. Clients would take UNIMPLEMENTED for the sign of an older
-   * version, and stop using the service.
+   * version, and stop using the service. The methods in `meanwhile` are served all the same.
    */
-  reserve(service: ServiceDefinition): void {
+  reserve<S extends ServiceDefinition>(service: S, meanwhile?: Handlers<S>): void {
     const error = new RpcError('unavailable', `the service ${service.fullName} is not running on this node yet`);
     const refuse = (call: unknown): void => (call as MessageStream<unknown, unknown>).cancel(error);
     const handlers = Object.entries(service.methods).map(([name, { requestStream, responseStream }]) => [
       name,
       requestStream || responseStream ? refuse : () => Promise.reject(error),
     ]);
-    this.add(service, Object.fromEntries(handlers));
+    this.#services.delete(service.fullName);
+    this.add(service, { ...Object.fromEntries(handlers), ...meanwhile });
     this.#services.delete(service.fullName);
   }
 

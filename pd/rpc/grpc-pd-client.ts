@@ -13,7 +13,7 @@ import {
   type Ts,
   type ValueOrPromise,
 } from '../../base/index.ts';
-import { type CallOptions, pdpb } from '../../base/rpc/index.ts';
+import { type CallOptions, pdpb, RpcError } from '../../base/rpc/index.ts';
 import type { AdminAnswer, AdminQuestion } from '../client/pd-admin.ts';
 import { longPollMsOf } from '../client/pd-admin.ts';
 import type { PdClient } from '../client/pd-client.ts';
@@ -98,6 +98,16 @@ export class GrpcPdClient implements PdClient {
     // The leader has to save a new bound first. The stream has the timeout for that wait, and follows a new leader.
     ts.catch(reportIfBug);
     return this.#tso.getTs();
+  }
+
+  /** Returns the members as the leader knows them. TiKV's PD does not support this. */
+  members(): Promise<pdpb.GetMembersResponse> {
+    return this.#ask(async (pd, options) => {
+      const response = await pd.getMembers(pdpb.GetMembersRequest.create(), options);
+      const isLeader = response.leader?.memberId === response.memberId && response.header?.clusterId === this.clusterId;
+      if (!isLeader) throw new RpcError('unavailable', 'not leader');
+      return response;
+    });
   }
 
   async isBootstrapped(): Promise<boolean> {
@@ -241,6 +251,12 @@ export class GrpcPdClient implements PdClient {
 
   setGcBarrier(barrierId: string, ts: Ts, ttlSeconds: number): Promise<void> {
     return this.#withSafePoints((points) => points.setBarrier(barrierId, ts, ttlSeconds));
+  }
+
+  /** TiKV's PD 8.5 does not support this. */
+  async deleteGcBarrier(barrierId: string): Promise<void> {
+    const request = pdpb.DeleteGCBarrierRequest.create({ header: this.#header, barrierId });
+    await this.#ask((pd, options) => pd.deleteGCBarrier(request, options));
   }
 
   async ask<Question extends AdminQuestion>(question: Question): Promise<AdminAnswer<Question['kind']>> {

@@ -7,7 +7,7 @@ export { rebuiltMap } from '../replica/rebuild.ts';
 export { type MemberState, ReplicatedPd, type ReplicatedPdOptions } from '../replica/replicated-pd.ts';
 export { askStores } from './ask-stores.ts';
 export { GrpcPdClient, type GrpcPdClientOptions } from './grpc-pd-client.ts';
-export { isKnownMember, joinGroup } from './join-group.ts';
+export { addMember, addressOfMember, isKnownMember, joinGroup, membersAt, removeMember } from './join-group.ts';
 export { GrpcMemberTransport } from './member-transport.ts';
 export {
   endToProto,

@@ -1,9 +1,9 @@
-/** Adds a new PD member to an existing group (`--join`), using etcd's MemberAdd call. */
+/** The client of the calls that list, add (`--join`) and remove the members of a PD group. */
 
 import { type Clock, type Logger, pause, reportIfBug, type Timers } from '../../base/index.ts';
-import { etcdserverpb, GrpcChannel, type RpcSecurity, rpcErrorOf } from '../../base/rpc/index.ts';
+import { callOnce, etcdserverpb, GrpcChannel, pdpb, type RpcSecurity, rpcErrorOf } from '../../base/rpc/index.ts';
 import { PdError } from '../protocol/messages.ts';
-import type { Member } from '../replica/member.ts';
+import { addressOfUrl, type Member } from '../replica/member.ts';
 
 export interface JoinOptions {
   /** The host:port of existing members. One reachable member is enough. */
@@ -20,28 +20,52 @@ export interface JoinOptions {
 const TIMEOUT_MS = 10_000;
 const RETRY_MS = 500;
 
+type Links = Pick<JoinOptions, 'clock' | 'security'>;
+
+/** Returns the members as the one at `address` knows them. Rejects with RpcError. */
+export function membersAt(address: string, links: Links, timeoutMs: number): Promise<pdpb.GetMembersResponse> {
+  return callOnce({ ...links, address }, pdpb.PDDefinition, (pd) =>
+    pd.getMembers(pdpb.GetMembersRequest.create(), { timeoutMs }),
+  );
+}
+
+export function addressOfMember({ peerUrls }: pdpb.Member): string {
+  return addressOfUrl(peerUrls[0] ?? '');
+}
+
+/** Adds a learner. Returns undefined if the group has `maxMembers` others. Rejects with RpcError. */
+export async function addMember(
+  endpoint: string,
+  { name, address, clock, security }: Links & Pick<JoinOptions, 'name' | 'address'>,
+  maxMembers?: number,
+): Promise<Member | undefined> {
+  const peerURLs = [`${security === undefined ? 'http' : 'https'}://${address}`];
+  const { member } = await callOnce({ address: endpoint, clock, security }, etcdserverpb.ClusterDefinition, (cluster) =>
+    cluster.memberAdd({ peerURLs, isLearner: true, name, maxMembers }, { timeoutMs: TIMEOUT_MS }),
+  );
+  return member && { memberId: Number(member.ID), name, address };
+}
+
+/** Rejects with RpcError. */
+export async function removeMember(endpoint: string, links: Links, memberId: bigint): Promise<void> {
+  await callOnce({ ...links, address: endpoint }, etcdserverpb.ClusterDefinition, (cluster) =>
+    cluster.memberRemove({ ID: memberId }, { timeoutMs: TIMEOUT_MS }),
+  );
+}
+
 /** Retries until a member responds. Rejects with PdError 'invalid-value' if the group rejects the new member. */
 export async function joinGroup(options: JoinOptions): Promise<Member> {
-  const { endpoints, name, address, clock, timers, security, logger } = options;
+  const { endpoints, timers, logger } = options;
   for (let tries = 0; ; tries++) {
     for (const endpoint of endpoints) {
-      const channel = new GrpcChannel({ address: endpoint, clock, security });
       try {
-        const request = {
-          peerURLs: [`${security === undefined ? 'http' : 'https'}://${address}`],
-          isLearner: true,
-          name,
-        };
-        const cluster = channel.client(etcdserverpb.ClusterDefinition);
-        const { member } = await cluster.memberAdd(request, { timeoutMs: TIMEOUT_MS });
-        if (member !== undefined) return { memberId: Number(member.ID), name, address };
+        const member = await addMember(endpoint, options);
+        if (member !== undefined) return member;
       } catch (error) {
         const { code, message } = rpcErrorOf(error);
         if (code !== 'unavailable' && code !== 'deadline-exceeded')
           throw new PdError('invalid-value', `${endpoint} rejected the new PD member: ${message}`);
         if (tries === 0) logger?.warn({ address: endpoint, err: error }, 'failed to join the PD group; will retry');
-      } finally {
-        channel.close();
       }
     }
     await pause(timers, RETRY_MS);

@@ -1,7 +1,7 @@
 /**
  * Client-side discovery of the PD leader. When a call fails or is slow, the client polls all members until one reports
  * that it is the leader. The call is then retried on the new leader, which is safe for all client requests. With a
- * single PD there is no discovery, and a failed call is not retried here.
+ * single PD, a failed call is not retried here. A client in use refreshes its list of members, because PD may grow.
  */
 
 import { type Clock, type Logger, pause, reportIfBug, type Timers, within } from '../../base/index.ts';
@@ -52,6 +52,9 @@ const ASK_EVERY_MS = 50;
 const LOST_AFTER_MS = 4000;
 /** The polling interval while no member is reachable at startup. */
 const RETRY_MS = 500;
+/** The age at which the list of members is refreshed, for a single PD and for a group. */
+const SINGLE_REFRESH_MS = 5000;
+const GROUP_REFRESH_MS = 60_000;
 
 export class LeaderFinder {
   readonly #options: LeaderFinderOptions;
@@ -65,6 +68,7 @@ export class LeaderFinder {
   #clusterId = 0n;
   #search: Promise<void> | undefined;
   #searchingSinceMs = 0;
+  #refreshedAtMs: number;
   #isFound = false;
   #found: () => void = () => undefined;
   #isClosed = false;
@@ -73,6 +77,7 @@ export class LeaderFinder {
     const [first] = options.endpoints;
     if (first === undefined) throw new PdError('invalid-value', 'no PD address is configured');
     this.#options = options;
+    this.#refreshedAtMs = options.clock.monotonicMs();
     this.#addresses = new Set(options.endpoints);
     this.#current = this.#link(first);
   }
@@ -141,11 +146,24 @@ export class LeaderFinder {
    * Reports a problem with the leader and starts a search. Resolves when a leader is found, which may be the same one.
    */
   suspect(link: PdLink): Promise<void> {
-    if (link !== this.#current || !this.isGroup || this.#isClosed) return Promise.resolve();
+    if (link !== this.#current || this.#isClosed) return Promise.resolve();
+    if (!this.isGroup) return this.#askForMembers();
     this.#search ??= this.#searchLeader().finally(() => {
       this.#search = undefined;
     });
     return this.#search;
+  }
+
+  /** Refreshes an old list of members in the background. Once the only known member has died, it would be too late. */
+  refresh(): void {
+    const ageMs = this.#options.clock.monotonicMs() - this.#refreshedAtMs;
+    if (ageMs < (this.#addresses.size > 1 ? GROUP_REFRESH_MS : SINGLE_REFRESH_MS) || this.#isClosed) return;
+    void this.#askForMembers();
+  }
+
+  #askForMembers(): Promise<void> {
+    this.#refreshedAtMs = this.#options.clock.monotonicMs();
+    return this.#ask(this.#current, ASK_TIMEOUT_MS).catch(reportIfBug);
   }
 
   /**
@@ -159,6 +177,7 @@ export class LeaderFinder {
   ): Promise<Response> {
     const { clock, timers } = this.#options;
     const endMs = clock.monotonicMs() + timeoutMs;
+    this.refresh();
     for (;;) {
       if (this.isLost) throw new PdError('unavailable', 'PD has no leader');
       const link = this.#current;
@@ -167,6 +186,7 @@ export class LeaderFinder {
         return await this.#whileLeading(link, call, SILENCE_MS + longPollMs);
       } catch (error) {
         const isAway = error instanceof RpcError && error.code === 'unavailable';
+        if (isAway && !this.isGroup) await this.suspect(link);
         const leftMs = endMs - clock.monotonicMs() - ASK_EVERY_MS;
         if (!isAway || !this.isGroup || this.#isClosed || leftMs <= 0) throw pdErrorOf(error);
         await within(timers, leftMs, this.suspect(link));

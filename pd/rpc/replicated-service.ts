@@ -155,6 +155,9 @@ class MemberChanges {
             const address = addressOfUrl(request.peerURLs[0] ?? '');
             if (address === '' || request.name === '')
               throw new PdError('invalid-value', 'a new PD member must add itself: start it with --join');
+            const others = this.#member.members.filter((one) => one.address !== address);
+            if (others.length >= (request.maxMembers || Infinity))
+              return { header: etcdHeader(this.#group), member: undefined, members: this.#etcdMembers };
             const { memberId } = await this.#member.addMember(request.name, address);
             const members = this.#etcdMembers;
             const member = members.find(({ ID }) => ID === BigInt(memberId));

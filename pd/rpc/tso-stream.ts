@@ -138,6 +138,7 @@ export class TsoStream {
     call.cancel();
     const link = this.#link;
     if (!this.#leader.isGroup || link === undefined) {
+      if (link !== undefined) void this.#leader.suspect(link);
       this.#refuseAll(message);
       return;
     }
@@ -168,6 +169,7 @@ export class TsoStream {
   #watch(): void {
     if (this.#isWatched || this.#isClosed) return;
     this.#isWatched = true;
+    this.#leader.refresh();
     this.#hasAnswered = false;
     this.#timers.after(SILENCE_MS, () => {
       this.#isWatched = false;
