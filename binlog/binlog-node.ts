@@ -79,6 +79,8 @@ export class BinlogNode implements BinaryLog {
   /** Set when the changes needed to continue the binlog are no longer available. */
   #outrun: LogOutrun | undefined;
   #hasLostHistory = false;
+  /** True from the first attempt to copy the files of another node until the log is open or has stopped. */
+  #isCopying = false;
   #endPause: (() => void) | undefined;
   #isClosed = false;
   readonly #forgetting: PeriodicTask;
@@ -148,6 +150,12 @@ export class BinlogNode implements BinaryLog {
     return this.#sides.haveLostHistory;
   }
 
+  /** Returns why another node should be asked for this log or file, or undefined if this one can respond. */
+  whyUnavailable(name: string): string | undefined {
+    if (this.#isCopying && !this.#hasLostHistory) return 'it has yet to copy missing files from another binlog node';
+    return this.#sides.hasLost(name) ? `${name} is not being written` : undefined;
+  }
+
   /** Every transaction committed at or before this timestamp is in the binlog. */
   get writtenUpTo(): Ts {
     return this.#current?.pipeline.files.resumeAfter ?? NO_TS;
@@ -191,6 +199,7 @@ export class BinlogNode implements BinaryLog {
     );
     if (!this.#hasLostHistory) this.#options.logger.error(`the binlog has stopped: ${error.message}`);
     this.#hasLostHistory = true;
+    this.#isCopying = false;
     return error;
   }
 
@@ -207,6 +216,7 @@ export class BinlogNode implements BinaryLog {
     // A new binlog was started in the meantime.
     if (record.start.after !== start.after) return true;
     if (others === undefined || record.start.hasEnded === true) return false;
+    this.#isCopying = true;
     try {
       await takeOver({ ...this.#options, ...this.#options.env, ...record, isIncomplete }, others.log);
       logger.warn(`${message}; copied the missing files from another binlog node`);
@@ -227,6 +237,7 @@ export class BinlogNode implements BinaryLog {
     used(pipeline.files.settings);
     const served = servePipeline(pipeline, { env, storage, serverUuid, subject: 'the binlog' });
     this.#current = { pipeline, served, start };
+    this.#isCopying = false;
     return this.#current;
   }
 
@@ -313,9 +324,21 @@ export class BinlogNode implements BinaryLog {
     return this.#current?.served.written ?? NOTHING;
   }
 
-  async status(at?: Ts, log = ''): Promise<LogStatus> {
-    const side = await this.#side(log);
-    return side === undefined ? this.#ask((served) => served.status(at)) : side.status(at);
+  status(at?: Ts, log = ''): Promise<LogStatus> {
+    return this.#askLog(log, (served) => served.status(at));
+  }
+
+  /** Runs a request on the named side log, or else on the main binlog. */
+  async #askLog<T>(name: string, question: (served: ServedLog) => Promise<T>): Promise<T> {
+    const side = await this.#side(name);
+    if (side === undefined) return this.#ask(question);
+    try {
+      return await question(side);
+    } catch (error) {
+      if (!(error instanceof ChangesGone) || this.#options.others === undefined) throw error;
+      // The side log is reopened with the files of another node.
+      return question((await this.#side(name)) ?? side);
+    }
   }
 
   /**
@@ -329,8 +352,8 @@ export class BinlogNode implements BinaryLog {
     return this.#sides.of(name);
   }
 
-  files(): Promise<readonly LogFile[]> {
-    return this.#ask((served) => served.files());
+  files(log = ''): Promise<readonly LogFile[]> {
+    return this.#askLog(log, (served) => served.files());
   }
 
   async *events(from: Partial<LogPosition>): AsyncIterable<LogEventLine> {

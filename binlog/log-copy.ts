@@ -4,12 +4,14 @@
  */
 
 import type { DumpClient, LogPosition } from '../sql/index.ts';
-import { logNumber } from './files/log-names.ts';
+import { logName, logNumber } from './files/log-names.ts';
 import { CHECKSUM_BYTES, EVENT, EVENT_FLAG, HEADER_BYTES, MAGIC } from './format/event-types.ts';
 
 export interface LogCopyOptions {
   /** Durably writes `bytes` to a file at `position`. Calls never overlap. */
   write(file: string, position: number, bytes: readonly Uint8Array[]): Promise<void>;
+  /** The name of the side log that is dumped. Its files get the names that they have on disk. */
+  readonly name?: string | undefined;
   /** The copy ends before the first event for which this returns true. */
   readonly isEnd?: ((event: Buffer) => boolean) | undefined;
 }
@@ -77,7 +79,8 @@ export class LogCopy implements DumpClient {
   async #moveTo(rotate: Buffer): Promise<void> {
     await this.flush();
     const name = rotate.toString('latin1', HEADER_BYTES + 8, rotate.length - CHECKSUM_BYTES);
-    const next = logNumber(name) === undefined ? this.#file : name;
+    const number = logNumber(name, this.#options.name);
+    const next = number === undefined ? this.#file : logName(number);
     if (this.#file !== '' && next !== this.#file)
       await this.#options.write(this.#file, FLAGS_AT, [Uint8Array.of(0, 0)]);
     this.#file = next;

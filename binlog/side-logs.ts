@@ -11,12 +11,15 @@ import { type BinlogSettings, MARIADB_LOG, type SideLog } from '../sql/index.ts'
 import { LogOutrun, Pipeline, type PipelineOptions } from './pipeline.ts';
 import type { ServedLog } from './serve/served-log.ts';
 import { CATCH_UP_MS, servePipeline } from './serve-pipeline.ts';
+import { type OtherWriters, takeOver } from './take-over.ts';
 
 const RETRY_MS = 2000;
 
+type SideOptions = PipelineOptions & { readonly others?: OtherWriters | undefined };
+
 class SideNode {
   readonly side: SideLog;
-  readonly #options: PipelineOptions;
+  readonly #options: SideOptions;
   readonly #running: Promise<void>;
   #pipeline: Pipeline | undefined;
   #served: ServedLog | undefined;
@@ -24,7 +27,7 @@ class SideNode {
   #isClosed = false;
   #wake: (() => void)[] = [];
 
-  constructor(options: PipelineOptions, side: SideLog) {
+  constructor(options: SideOptions, side: SideLog) {
     this.side = side;
     this.#options = options;
     this.#running = this.#run();
@@ -48,27 +51,42 @@ class SideNode {
   }
 
   async #run(): Promise<void> {
-    const { logger, env } = this.#options;
-    while (!this.#isClosed) {
+    const { logger, env, others } = this.#options;
+    for (let isLogged = false; !this.#isClosed; ) {
       try {
+        if (this.hasLostHistory && others !== undefined) await this.#takeOver(others);
         const pipeline = await this.#open();
+        this.hasLostHistory = false;
+        isLogged = false;
         try {
-          await pipeline.ended;
+          if (!this.#isClosed) await pipeline.ended;
         } finally {
+          if (others !== undefined) this.#served = undefined;
           await pipeline.close();
         }
       } catch (error) {
         if (this.#isClosed) return;
-        logger.error(
-          { err: error },
-          `failed to write the additional binlog ${this.side.name}; turn it off and on again to restart it`,
-        );
-        // To restart it, the operator must switch it off and on again.
-        this.hasLostHistory = error instanceof LogOutrun;
-        if (this.hasLostHistory) return;
+        if (error instanceof LogOutrun && !this.hasLostHistory) {
+          this.hasLostHistory = true;
+          if (others !== undefined) continue;
+        }
+        if (!isLogged)
+          logger.error(
+            { err: error },
+            `failed to write the additional binlog ${this.side.name}; turn it off and on again to restart it`,
+          );
+        isLogged = this.hasLostHistory;
+        // Without a node to copy it from, the operator must switch it off and on again.
+        if (this.hasLostHistory && others === undefined) return;
       }
       if (!this.#isClosed) await pause(env.timers, RETRY_MS);
     }
+  }
+
+  #takeOver({ log }: OtherWriters): Promise<void> {
+    const { name, start } = this.side;
+    const own = { name, start, startTs: BigInt(start.after) as Ts, settings: start.settings as BinlogSettings };
+    return takeOver({ ...this.#options, ...this.#options.env, ...own }, log);
   }
 
   async #open(): Promise<Pipeline> {
@@ -85,13 +103,13 @@ class SideNode {
 }
 
 export class SideLogs {
-  readonly #options: PipelineOptions;
+  readonly #options: SideOptions;
   readonly #nodes = new Map<string, SideNode>();
   /** Serializes the removal of side logs. */
   #changing: Promise<void> = Promise.resolve();
 
   /** `options` are those of the main binlog. */
-  constructor(options: PipelineOptions) {
+  constructor(options: SideOptions) {
     this.#options = options;
   }
 
@@ -104,6 +122,11 @@ export class SideLogs {
 
   get haveLostHistory(): boolean {
     return [...this.#nodes.values()].some(({ hasLostHistory }) => hasLostHistory);
+  }
+
+  /** Returns whether this node cannot open the side log with this name or file, because GC has removed its history. */
+  hasLost(name: string): boolean {
+    return this.#nodes.get(name.replace(/\.\d+$/, ''))?.hasLostHistory === true;
   }
 
   /** Opens and closes side logs to match the settings. */

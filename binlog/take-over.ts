@@ -5,6 +5,7 @@
  */
 
 import { composeTs, DiskError, physicalMsOf, type Ts } from '../base/index.ts';
+import { sqlErrors } from '../engine/index.ts';
 import {
   type BinaryLog,
   type BinlogSettings,
@@ -34,6 +35,8 @@ export interface OtherWriters {
 export interface OwnLog extends Files {
   /** The free disk space that the binlog must not use. */
   readonly reserveBytes?: number | undefined;
+  /** Set for a side log. */
+  readonly name?: string | undefined;
   readonly storage: Storage;
   readonly start: BinlogStart;
   readonly startTs: Ts;
@@ -52,7 +55,10 @@ export async function takeOver(own: OwnLog, others: OtherWriters['log']): Promis
   // Copy up to a second boundary, because later transactions then need no dependency state from these files.
   const second = Math.floor(physicalMsOf(await storage.currentTs()) / 1000);
   const ts = (composeTs(second * 1000, 0) - 1n) as Ts;
-  const from = await firstMissing(own, await others.files());
+  const files = await others.files(own.name);
+  if (files.some(({ name }) => logNumber(name, own.name) === undefined))
+    throw sqlErrors.binlogLoggingImpossible(`the other binlog node does not offer ${own.name}`);
+  const from = await firstMissing(own, files);
   const copy = copyInto(own, second);
   await others.dump({ ...from, gtids: undefined, waits: false, checksum: 'CRC32', heartbeatMs: 0 }, copy);
   await copy.flush();
@@ -77,17 +83,18 @@ async function firstMissing(own: OwnLog, files: readonly LogFile[]): Promise<Log
     if (error instanceof DamagedLog) return undefined;
     throw error;
   });
-  const file = checkpoint && files.find(({ name }) => logNumber(name) === checkpoint.file);
+  const file = checkpoint && files.find(({ name }) => logNumber(name, own.name) === checkpoint.file);
   if (!isIncomplete && checkpoint?.startTs === startTs && file !== undefined && file.bytes >= checkpoint.position)
     return { file: file.name, position: checkpoint.position };
   await disk.remove(directory);
   await disk.makeDirectory(directory);
-  return { file: files[0]?.name ?? logName(1), position: MAGIC.length };
+  return { file: files[0]?.name ?? logName(1, own.name), position: MAGIC.length };
 }
 
 /** Returns a dump client that copies events up to the first transaction of `endSecond`. */
-function copyInto({ disk, directory, reserveBytes = 0 }: OwnLog, endSecond: number): LogCopy {
+function copyInto({ disk, directory, name: log, reserveBytes = 0 }: OwnLog, endSecond: number): LogCopy {
   return new LogCopy({
+    name: log,
     isEnd: (event) => {
       const type = event[4];
       return (isGtidEvent(type ?? 0) || type === EVENT.rotate) && event.readUInt32LE(0) >= endSecond;

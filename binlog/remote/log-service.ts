@@ -4,17 +4,24 @@ import type { Ts } from '../../base/index.ts';
 import { binlogpb, type GrpcServer, type MessageStream, RpcError } from '../../base/rpc/index.ts';
 import { GtidSet, SqlError } from '../../engine/index.ts';
 import type { BinaryLog, DumpClient, LogEventLine, LogStatus } from '../../sql/index.ts';
+import type { BinlogNode } from '../binlog-node.ts';
 
 const LINES_PER_MESSAGE = 100;
 const MESSAGE_BYTES = 256 * 1024;
 
-export function addBinlogService(server: GrpcServer, log: BinaryLog): void {
+export function addBinlogService(server: GrpcServer, log: BinaryLog & Pick<BinlogNode, 'whyUnavailable'>): void {
+  /** UNAVAILABLE sends the caller to another node. Two new nodes would otherwise wait for each other's files. */
+  const ifAvailable = <T>(name: string, request: () => Promise<T>): Promise<T> => {
+    const reason = log.whyUnavailable(name);
+    return reason === undefined ? request() : Promise.reject(new RpcError('unavailable', reason));
+  };
   server.add(binlogpb.BinaryLogDefinition, {
-    status: ({ at, log: name }) => answered(log.status(at === 0n ? undefined : (at as Ts), name).then(statusToProto)),
-    files: () =>
-      answered(
-        log.files().then((files) => ({ files: files.map(({ name, bytes }) => ({ name, bytes: BigInt(bytes) })) })),
-      ),
+    status: ({ at, log: name }) =>
+      answered(ifAvailable(name, () => log.status(at === 0n ? undefined : (at as Ts), name)).then(statusToProto)),
+    files: async ({ log: wanted }) => {
+      const files = await answered(ifAvailable(wanted, () => log.files(wanted)));
+      return { files: files.map(({ name, bytes }) => ({ name, bytes: BigInt(bytes) })) };
+    },
     purge: ({ until }) => {
       if (until === undefined)
         throw new RpcError('invalid-argument', 'the request to purge binlog files has neither a file name nor a time');
@@ -28,16 +35,18 @@ export function addBinlogService(server: GrpcServer, log: BinaryLog): void {
     dump: (stream, request) => {
       const { file, position, hasGtids, gtids, waits, checksum, heartbeatMs } = request;
       const client = new DistantClient(stream);
-      const dump = log.dump(
-        {
-          file,
-          position: Number(position),
-          gtids: hasGtids ? GtidSet.fromBytes(gtids) : undefined,
-          waits,
-          checksum: checksum === 'NONE' || checksum === 'CRC32' ? checksum : undefined,
-          heartbeatMs,
-        },
-        client,
+      const dump = ifAvailable(file, () =>
+        log.dump(
+          {
+            file,
+            position: Number(position),
+            gtids: hasGtids ? GtidSet.fromBytes(gtids) : undefined,
+            waits,
+            checksum: checksum === 'NONE' || checksum === 'CRC32' ? checksum : undefined,
+            heartbeatMs,
+          },
+          client,
+        ),
       );
       finish(
         stream,
@@ -71,8 +80,10 @@ function asStatus({ errno, sqlState, message }: SqlError): RpcError {
 function finish(stream: MessageStream<never, never>, work: Promise<void>): void {
   work.then(
     () => stream.end(),
-    (error: unknown) =>
-      stream.cancel(error instanceof SqlError ? asStatus(error) : new RpcError('internal', String(error))),
+    (error: unknown) => {
+      const status = error instanceof SqlError ? asStatus(error) : error;
+      stream.cancel(status instanceof RpcError ? status : new RpcError('internal', String(error)));
+    },
   );
 }
 

@@ -70,7 +70,7 @@ const CONNECT = { timeoutMs: 2000 } as const;
 const WATCH_MS = 1000;
 const UNREAD_MS = 60_000;
 /** The maximum number of attempts of a request that finds its node unavailable. */
-const MAX_ATTEMPTS = 3;
+const MAX_ATTEMPTS = 5;
 /** How long a dump tries to fail over. Clients disconnect if they receive nothing for too long. */
 const PATIENCE_MS = 20_000;
 const RETRY_MS = 100;
@@ -85,6 +85,8 @@ export class RemoteLog implements BinaryLog {
   readonly #watch: PeriodicTask;
   readonly #forgetting: PeriodicTask;
   #node: Node | undefined;
+  /** The node that failed last. The search for another begins after it, because its port may still accept connections. */
+  #failedAddress = '';
   /** False if the node is too old to publish change notices. */
   #nodePublishes = true;
   written = NOTHING;
@@ -137,9 +139,9 @@ export class RemoteLog implements BinaryLog {
     return status;
   }
 
-  async files(): Promise<readonly LogFile[]> {
+  async files(log = ''): Promise<readonly LogFile[]> {
     if (!(await this.#hasBegun())) return [];
-    const { files } = await this.#ask((service) => service.files({}, CALL));
+    const { files } = await this.#ask((service) => service.files({ log }, CALL));
     return files.map(({ name, bytes }) => ({ name, bytes: Number(bytes) }));
   }
 
@@ -170,7 +172,7 @@ export class RemoteLog implements BinaryLog {
     if (!(await this.#hasBegun())) throw sqlErrors.sourceFatalErrorReadingBinlog('Binary log is not open');
     const { clock, timers } = this.#options;
     const sent = new DumpPosition(request);
-    for (let next = request, giveUpAtMs = 0; ; next = sent.next(this.written.purged)) {
+    for (let next = request, giveUpAtMs = 0, attempt = 1; ; attempt++) {
       const before = sent.events;
       try {
         await this.#dumpFrom(await this.#connected(), next, sent, client);
@@ -178,9 +180,11 @@ export class RemoteLog implements BinaryLog {
       } catch (error) {
         if (client.isGone) return;
         if (sent.events > before) giveUpAtMs = clock.nowMs() + PATIENCE_MS;
-        if (!mayGoOnElsewhere(error) || clock.nowMs() > giveUpAtMs) throw error;
+        const mayTryNext = this.#node === undefined && attempt < MAX_ATTEMPTS;
+        if (!mayGoOnElsewhere(error) || (clock.nowMs() > giveUpAtMs && !mayTryNext)) throw error;
       }
       await pause(timers, RETRY_MS);
+      if (sent.events > 0) next = sent.next(this.written.purged);
     }
   }
 
@@ -225,15 +229,17 @@ export class RemoteLog implements BinaryLog {
 
   #explained(error: unknown, node: Node): unknown {
     if (!(error instanceof RpcError)) return error;
+    if (isGone(error)) this.#leave(node);
     const [, errno, sqlState, message] = /^(\d+) (\w{5}) (.*)$/s.exec(error.message) ?? [];
     if (errno !== undefined && sqlState !== undefined) return new SqlError(Number(errno), sqlState, message ?? '');
-    if (isGone(error)) this.#leave(node);
     return sqlErrors.binlogLoggingImpossible(`the binlog node does not answer: ${error.message}`);
   }
 
   #leave(node: Node): void {
     node.channel.close();
-    if (this.#node === node) this.#node = undefined;
+    if (this.#node !== node) return;
+    this.#node = undefined;
+    this.#failedAddress = node.address;
   }
 
   /**
@@ -245,7 +251,8 @@ export class RemoteLog implements BinaryLog {
     const { storage, clock, security, clusterId } = this.#options;
     const except = this.#options.except?.();
     const addresses = (await binlogAddresses(storage)).filter((address) => address !== except);
-    for (const address of addresses) {
+    const first = addresses.indexOf(this.#failedAddress) + 1;
+    for (const address of [...addresses.slice(first), ...addresses.slice(0, first)]) {
       const channel = new GrpcChannel({ address, clock, security, expects: { clusterId } });
       try {
         await channel.ready(CONNECT);

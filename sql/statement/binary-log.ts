@@ -85,7 +85,7 @@ export interface BinaryLog {
    * that matches a snapshot at that timestamp. `log` names an additional binlog stream.
    */
   status(at?: Ts, log?: string): Promise<LogStatus>;
-  files(): Promise<readonly LogFile[]>;
+  files(log?: string): Promise<readonly LogFile[]>;
   /** Throws error 1220 for an invalid file or position. */
   events(from: { readonly file?: string; readonly position?: number }): AsyncIterable<LogEventLine>;
   /** Purges the files before a given file (error 1373 if it does not exist), or those last written before a time. */

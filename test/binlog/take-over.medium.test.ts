@@ -73,3 +73,36 @@ test('where nobody else has the log it stops, until RESET MASTER begins another 
     await server.close();
   }
 });
+
+test('a new node copies the side logs whose history is gone, and continues them with the same bytes', async () => {
+  const server = await openLoggedServer();
+  const { binlog, openNode, directory, sql } = server;
+  const names = ['mariadb', 'stream1', 'stream2'];
+  try {
+    for (const statement of [
+      'SET GLOBAL binlog_mariadb = ON',
+      'SET GLOBAL binlog_streams = 2',
+      'CREATE DATABASE d',
+      'CREATE TABLE d.t (id INT PRIMARY KEY)',
+      'FLUSH BINARY LOGS',
+      'INSERT INTO d.t VALUES (1)',
+    ])
+      await sql.query(statement);
+    for (const name of names) await binlog.status(undefined, name);
+    await server.forget();
+    const node = await openNode('other', { log: binlog, areExpected: () => Promise.resolve(true) });
+    try {
+      for (const name of names) await node.status(undefined, name);
+      await sql.query('INSERT INTO d.t VALUES (2)');
+      for (const name of names)
+        assert.deepEqual(await node.status(undefined, name), await binlog.status(undefined, name));
+    } finally {
+      await node.close();
+    }
+    await binlog.close();
+    for (const name of names)
+      assert.deepEqual(await filesIn(join(directory, `other-${name}`)), await filesIn(join(directory, `log-${name}`)));
+  } finally {
+    await server.close();
+  }
+});

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { createLogger, realEnv, TemporaryFiles } from '../../../base/index.ts';
-import { GrpcServer } from '../../../base/rpc/index.ts';
+import { binlogpb, GrpcServer } from '../../../base/rpc/index.ts';
 import { BinlogNode } from '../../../binlog/index.ts';
 import { addBinlogService, announceNode, RemoteLog } from '../../../binlog/remote/index.ts';
 import { serverUuid } from '../../../sql/index.ts';
@@ -44,13 +44,13 @@ after(async () => {
 });
 
 /** Starts another endpoint for the same log, standing in for another node. */
-async function startNode(): Promise<{ readonly address: string; stop(): Promise<void> }> {
+async function startNode(): Promise<{ readonly address: string; readonly server: GrpcServer; stop(): Promise<void> }> {
   const server = new GrpcServer({ logger });
   addBinlogService(server, node);
   const { host, port } = await server.listen({ host: '127.0.0.1', port: 0 });
   const address = `${host}:${port}`;
   await announceNode(store.storage, address, true);
-  return { address, stop: () => server.close() };
+  return { address, server, stop: () => server.close() };
 }
 
 test('a question finds the next node when one has gone, and says what to do when none is left', async () => {
@@ -70,4 +70,14 @@ test('a question finds the next node when one has gone, and says what to do when
   const third = await startNode();
   assert.equal((await log.status()).file, one.file);
   await third.stop();
+});
+
+test('a request passes over a node whose port is open but whose binlog does not run', async (context) => {
+  const nodes = [await startNode(), await startNode()] as const;
+  context.after(() => Promise.all(nodes.map((one) => one.stop())));
+  for (const { server } of nodes) {
+    server.reserve(binlogpb.BinaryLogDefinition);
+    assert.equal((await log.files()).length, 1);
+    addBinlogService(server, node);
+  }
 });
