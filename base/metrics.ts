@@ -144,6 +144,14 @@ export class Metrics {
     }
   }
 
+  /** Undoes `include`. */
+  exclude(other: Metrics): void {
+    for (const { name } of other.#registry.getMetricsAsArray()) {
+      const isIncluded = this.#registry.getSingleMetric(name) === other.#registry.getSingleMetric(name);
+      if (isIncluded) this.#registry.removeSingleMetric(name);
+    }
+  }
+
   /** Renders all metrics in the Prometheus text format. */
   render(): Promise<string> {
     return this.#registry.metrics();

@@ -56,7 +56,10 @@ export const CONFIG_FLAGS: Readonly<Record<ConfigurableCommand, Flags>> = {
     '--addr <host:port>': 'node.addr',
     '--advertise-addr <host:port>': 'node.advertise-addr',
     '--join <host:port,…>': 'node.join',
+    '--pd-members <count>': 'node.pd-members',
+    '--labels <key=value,…>': 'store.labels',
     ...TLS,
+    '--cert-allowed-cn <name,…>': 'security.cert-allowed-cn',
   },
   pd: {
     ...nodeFlags('pd'),

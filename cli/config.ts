@@ -29,6 +29,8 @@ const STORAGE = ['start', 'store'] as const;
 const COLUMNAR = ['start', 'sql', 'columnar'] as const;
 const PD_CLIENTS = ['store', 'sql', 'binlog', 'columnar', 'ctl'] as const;
 const CLUSTER = ['pd', ...PD_CLIENTS] as const;
+/** `shoal start` uses mutual TLS only as a node. */
+const MUTUAL_TLS = ['start', ...CLUSTER] as const;
 
 const port = z.number().int().min(0).max(65_535);
 const megabytes = z.number().int().min(1).max(1_048_576);
@@ -119,13 +121,13 @@ const server = z.strictObject({
   ),
   'graceful-wait-s': key(
     z.number().int().min(0).max(3600).default(0),
-    ['sql'],
-    "How long a gateway keeps serving after SIGTERM while `/health` already fails, so that load balancers can notice. This is TiDB's `graceful-wait-before-shutdown`.",
+    SQL,
+    "How long a gateway or node keeps serving after SIGTERM while `/health` already fails, so that load balancers can notice. This is TiDB's `graceful-wait-before-shutdown`.",
   ),
   'drain-s': key(
     z.number().int().min(0).max(3600).default(15),
-    ['sql'],
-    'How long a stopping gateway then waits for open transactions to finish before it closes their connections.',
+    SQL,
+    'How long a stopping gateway or node then waits for open transactions to finish before it closes their connections.',
   ),
   'max-connections': key(
     z.number().int().min(1).max(100_000).default(1000),
@@ -171,7 +173,22 @@ const node = z.strictObject({
     ['start'],
     'The address that other nodes connect to, if it differs from the listening address.',
   ),
-  join: key(addresses.default([]), ['start'], 'The addresses of nodes of the cluster that this node joins.'),
+  join: key(
+    addresses.default([]),
+    ['start'],
+    'The addresses of nodes of the cluster that this node joins. If all [nodes](nodes.md) get the same list, the first one in it creates the cluster.',
+  ),
+  'pd-members': key(
+    z
+      .number()
+      .int()
+      .min(3)
+      .max(5)
+      .refine((count) => count !== 4, 'expected 3 or 5')
+      .default(3),
+    ['start'],
+    'A node also runs a PD member and a binlog node if PD has fewer members than this: 3 or 5.',
+  ),
 });
 
 const network = z.union(
@@ -265,8 +282,8 @@ const store = z.strictObject({
   ...nodeKeys('store', 20_180),
   labels: key(
     labels.default({}),
-    ['store'],
-    'The location of the store, such as zone=z1,host=h1. PD uses it to place replicas.',
+    STORAGE,
+    'The location of the store or node, such as zone=z1,host=h1. PD uses it to place replicas.',
   ),
   'range-cache-mb': key(
     optionalMegabytes.default(0),
@@ -306,7 +323,7 @@ const store = z.strictObject({
   ),
   'consistency-check-interval-s': key(
     z.number().int().min(0).max(31_536_000).default(86_400),
-    ['store'],
+    STORAGE,
     'How often the replicas of each region are compared. 0 turns the periodic check off.',
   ),
 });
@@ -315,14 +332,14 @@ const security = z
   .strictObject({
     'ca-path': key(
       path.default(''),
-      CLUSTER,
-      'The CA certificate (PEM) for mutual TLS between the processes of a cluster. Set all three keys or none.',
+      MUTUAL_TLS,
+      'The CA certificate (PEM) for mutual TLS between the processes of a cluster. Set all three keys or none. A single server ignores them.',
     ),
-    'cert-path': key(path.default(''), CLUSTER, 'The certificate (PEM) of this process for mutual TLS.'),
-    'key-path': key(path.default(''), CLUSTER, 'The private key (PEM) of this process for mutual TLS.'),
+    'cert-path': key(path.default(''), MUTUAL_TLS, 'The certificate (PEM) of this process for mutual TLS.'),
+    'key-path': key(path.default(''), MUTUAL_TLS, 'The private key (PEM) of this process for mutual TLS.'),
     'cert-allowed-cn': key(
       z.preprocess(parseList, z.array(z.string().min(1))).default([]),
-      ['pd', 'store', 'binlog', 'columnar'],
+      ['start', 'pd', 'store', 'binlog', 'columnar'],
       'The common names of the certificates that may connect to this process. If it is empty, any certificate of the CA may.',
     ),
   })

@@ -9,6 +9,7 @@ import { type Config, type ConfigurableCommand, configSchema, type ServerCommand
 import { flagValues, helpFor, parseCount, parseMegabytes, parsePort, withConfigFlags } from './config-flags.ts';
 import { addCtlCommands } from './ctl/commands.ts';
 import { addMigrateCommand } from './migrate/command.ts';
+import { checkNodeSettings } from './node/settings.ts';
 import type { PlaygroundFlags } from './playground/playground.ts';
 import { type OpenRole, runRole } from './run-role.ts';
 import { addShellCommand } from './shell/command.ts';
@@ -77,12 +78,13 @@ function role(name: ServerCommand, description: string): Command {
     .addOption(new Option('--end-with-input', 'exit when standard input is closed').hideHelp());
 }
 
-role('start', 'run a complete database server on this machine').action(async (given: StartFlags) => {
+role('start', 'run a complete database server, alone or as a node of a cluster').action(async (given: StartFlags) => {
   const flags = { ...given, binlog: given.binlog ?? (given.memory === true ? 'off' : undefined) };
   let isOne = true;
   let isNode = false;
   await orExplain(async () => {
     const config = configOf('start', flags);
+    checkNodeSettings(config, flags);
     isNode = config.node.addr !== '';
     if (isNode) return;
     const { storesOf } = await import('./several-stores/store-count.ts');
@@ -140,6 +142,7 @@ addCtlCommands(
 program
   .command('playground')
   .description('run a test cluster on this machine, with a separate process for each node')
+  .option('--nodes <count>', 'run this many equal nodes instead of separate roles', parseCount)
   .option('--pd <count>', 'the number of PD members (default: 3)', parseCount)
   .option('--stores, --store <count>', 'the number of stores (default: 3)', parseCount)
   .option('--gateways, --sql <count>', 'the number of MySQL gateways (default: 2)', parseCount)
@@ -181,6 +184,7 @@ Examples:
   shoal shell                         connect to it (any MySQL client works too)
   shoal start --memory --init a.sql   run an in-memory server for tests, initialized by a.sql
   shoal import items.csv              turn a file into a table
+  shoal start --addr B --join A       run a node at B (HOST:PORT) in the cluster of the node at A
   shoal playground                    run a test cluster on this machine
   shoal migrate mysql://USER@HOST     move in from a running MySQL server
   shoal backup DIRECTORY --log        take a full backup, then back up the binlog continuously`,

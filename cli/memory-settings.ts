@@ -29,7 +29,8 @@ interface RoleMemory {
   readonly maxSharedMb?: number;
 }
 
-const ROLES: Readonly<Record<ServerCommand, RoleMemory>> = {
+const ROLES: Readonly<Record<ServerCommand | 'node', RoleMemory>> = {
+  node: { minMb: MIN_SERVER_BUDGET_MB + 128, weight: 12 },
   start: { minMb: MIN_SERVER_BUDGET_MB, weight: 1 },
   pd: { minMb: 128, weight: 1, maxSharedMb: 512 },
   store: { minMb: 256, weight: 4 },
@@ -83,8 +84,9 @@ function budgetMbOf({ limits }: Config, host: Host, subject: string, minMb: numb
 
 /** Plans the memory of one process. Throws ConfigError for an impossible budget, and warns if it may be exceeded. */
 export function memorySettings(command: ServerCommand, config: Config, machine: Host, log: Logger): MemorySettings {
-  const { minMb } = ROLES[command];
-  const budgetMb = budgetMbOf(config, machine, `shoal ${command}`, minMb);
+  const isNode = command === 'start' && config.node.addr !== '';
+  const { minMb } = ROLES[isNode ? 'node' : command];
+  const budgetMb = budgetMbOf(config, machine, isNode ? 'a node' : `shoal ${command}`, minMb);
   const needs = needsOf(command, config);
   const heapLimitMb = Math.floor(machine.heapLimitBytes / MEGABYTE);
   const plan = planMemory({ budgetMb, heapLimitMb }, needs, overridesOf(config, needs));
@@ -126,12 +128,9 @@ function withSizes(config: Config, { plan, host }: MemoryBudget): Config {
  * Divides one budget among the processes of a local cluster, and gives each its part as a flag. Throws ConfigError for
  * an impossible budget. If the default budget is too small, each process gets its minimum and `warn` is called.
  */
-export function withSharedBudget<Process extends { readonly role: ServerCommand; readonly words: readonly string[] }>(
-  processes: readonly Process[],
-  config: Config,
-  host: Host,
-  warn: (message: string) => void,
-): readonly Process[] {
+export function withSharedBudget<
+  Process extends { readonly role: ServerCommand | 'node'; readonly words: readonly string[] },
+>(processes: readonly Process[], config: Config, host: Host, warn: (message: string) => void): readonly Process[] {
   const roles = processes.map(({ role }) => ROLES[role]);
   const minMb = roles.reduce((sum, role) => sum + role.minMb, 0);
   const subject = `a group of these ${processes.length} processes`;

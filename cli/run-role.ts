@@ -40,6 +40,8 @@ export interface RunningRole {
    * unreachable.
    */
   readonly closesWithinMs?: number | undefined;
+  /** `close` may leave requests to an unreachable cluster behind, so the process must exit without waiting for them. */
+  readonly abandonsRequests?: boolean;
   /** Resolves with a reason if the process is removed from the cluster, and otherwise stays pending. */
   readonly expelled?: Promise<string>;
 }
@@ -164,4 +166,5 @@ export async function runRole(
   late?.cancel();
   await tracer?.close().catch((error: unknown) => log.warn({ err: error }, 'failed to flush trace spans'));
   last?.cancel();
+  if (running.abandonsRequests === true) process.exit();
 }

@@ -64,7 +64,9 @@ const SECOND_MS = 1000;
 
 export type ColumnarNodesLink = NonNullable<SqlOptions['columnarNodes']>;
 
-export interface SqlFrontEndOptions extends Pick<SqlOptions, 'featureVersion' | 'binlogVersions'> {
+export interface SqlFrontEndOptions extends Pick<SqlOptions, 'featureVersion' | 'binlogVersions' | 'advertisedHost'> {
+  /** The sections of the configuration that the process reports in addition to those of a gateway. */
+  readonly moreTables?: OwnMember['tables'] | undefined;
   readonly storage: Storage;
   readonly memory: MemoryBudget;
   /** Whether other gateways use the same storage. */
@@ -144,7 +146,8 @@ async function openLayer(
 ): Promise<SqlLayer> {
   const { storage, isShared, cluster, binlog, feed, garbage, copiesDirectory, members = alone } = options;
   const { columnarNodes, memory: memoryBudget } = options;
-  const { host, 'sql-port': port, 'status-port': statusPort } = config.server;
+  const { 'sql-port': port, 'status-port': statusPort } = config.server;
+  const { advertisedHost: host = config.server.host, moreTables = [] } = options;
   // Other gateways can ask for a report while the layer is still opening.
   let sqlTopics: Topics = {};
   const own = (): OwnMember => ({
@@ -153,7 +156,7 @@ async function openLayer(
     statusAddress: `${host}:${statusPort}`,
     config,
     memory: memoryBudget,
-    tables: isShared ? GATEWAY_TABLES : SERVER_TABLES,
+    tables: isShared ? [...GATEWAY_TABLES, ...moreTables] : SERVER_TABLES,
     topics: { metrics: (sinceMs) => history.report(sinceMs), ...sqlTopics, ...options.topics },
   });
   const shares = memoryShares(env.host);
@@ -177,6 +180,7 @@ async function openLayer(
     storage,
     logger: log,
     isShared,
+    advertisedHost: host,
     featureVersion: options.featureVersion,
     holdsUpgrade: config.server['hold-upgrade'],
     binlogVersions: options.binlogVersions,

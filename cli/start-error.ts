@@ -22,6 +22,9 @@ export function explainStartError(error: unknown): string {
   // gRPC reports a failure to bind only in the message text.
   const taken = /EADDRINUSE: address already in use ([^\s\]]+)/.exec(message);
   if (taken !== null) return `${taken[1]} is already in use; choose another with --addr`;
+  const foreign = /EADDRNOTAVAIL: address not available ([^\s\]]+)/.exec(message);
+  if (foreign !== null) return `cannot listen on ${foreign[1]}, which is not an address of this machine`;
+  if (/^Name resolution failed/.test(message)) return `cannot listen on --addr: ${message}`;
   if (code === 'EACCES' && port !== undefined) return `not allowed to listen on port ${port} of ${address}`;
   if (code === 'EADDRNOTAVAIL') return `cannot listen on ${address}, which is not an address of this machine`;
   if (hostname !== undefined)

@@ -193,6 +193,7 @@ export const MORE = [
     minutes: 15,
     alone: true,
   })),
+  { name: 'growth', command: npmRun('test:growth'), minutes: 10, alone: true },
   ecosystem('haproxy'),
   ecosystem('apps'),
   { ...ecosystem('tpcds'), minutes: 30 },

@@ -139,6 +139,8 @@ export {
 export { dumpSegment } from './raftstore/log/dump.ts';
 export {
   type Bootstrap,
+  type ClaimedDirectory,
+  claimDirectory,
   openStore,
   readStoreIdentity,
   STORE_FORMAT_VERSION,
@@ -167,12 +169,19 @@ export { StoreError, type StoreErrorKind } from './raftstore/store-error.ts';
 export type { OutgoingSnapshot, PeerSignal, RegionMessage, StoreTransport } from './raftstore/transport.ts';
 export { crc64 } from './raw/crc64.ts';
 export { localCompaction } from './server/compaction.ts';
-export { refuseForeignDirectory } from './server/foreign-directory.ts';
-export { type JoinOptions, joinCluster, joined, type StoreIdentity } from './server/join-cluster.ts';
+export { NODE_FILE, refuseForeignDirectory, refuseNodeDirectory } from './server/foreign-directory.ts';
+export {
+  type JoinOptions,
+  joinCluster,
+  joined,
+  retryUntilPdResponds,
+  type StoreIdentity,
+} from './server/join-cluster.ts';
 export { type LoneStore, type LoneStoreOptions, openLoneStore } from './server/lone-store.ts';
 export { copyInMemory, copyToDirectory } from './server/memory-copies.ts';
 export { MemoryStore, type MemoryStoreOptions } from './server/memory-store.ts';
 export { PdWorker, type PdWorkerOptions, type ReportedStore, type StoreUsage } from './server/pd-worker.ts';
+export { takeReplacement } from './server/replacement.ts';
 export type { FlowListener } from './server/store-flow.ts';
 export { measureStoreMemory, storeMemoryOptions } from './server/store-memory.ts';
 export { openStoreNode, type StoreNode, type StoreNodeOptions } from './server/store-node.ts';

@@ -46,6 +46,8 @@ export interface IdentityGuardOptions {
 export class IdentityGuard {
   /** The number of requests from other clusters so far. */
   foreignRequests = 0;
+  /** A caller that took this process for a member of its cluster while the process had none. */
+  expectedBy: string | undefined;
   readonly #options: IdentityGuardOptions;
   #loggedAtMs = Number.NEGATIVE_INFINITY;
 
@@ -56,6 +58,9 @@ export class IdentityGuard {
   checkCall(call: UnaryCall, path: string): RpcError | undefined {
     const { clusterId, storeId } = this.#options.own();
     const cluster = call.header(CLUSTER_HEADER);
+    // A PD client that has no cluster yet only asks for the members.
+    if (clusterId === undefined && (cluster ?? call.header(PD_HEADER)) !== undefined && !path.endsWith('/GetMembers'))
+      this.expectedBy = call.peer;
     if (cluster === undefined && call.header(PD_HEADER) === undefined && this.#options.isRequired?.(path) === true)
       return this.#foreign(call.peer, 'one that runs an earlier version of Shoal');
     if (cluster !== undefined && clusterId !== undefined && cluster !== String(clusterId))

@@ -8,6 +8,7 @@ import { addRuleCommands } from './rules.ts';
 export type CtlQuestion =
   | AdminQuestion
   | { readonly kind: 'members' }
+  | { readonly kind: 'remove-node'; readonly address: string }
   | { readonly kind: 'check'; readonly regionId: number | undefined };
 
 type Ask = (question: CtlQuestion) => Promise<void>;
@@ -46,6 +47,12 @@ export function addCtlCommands(ctl: Command, ask: Ask, recover: Recover): void {
     .command('members')
     .description('list the PD members and their leader')
     .action(() => ask({ kind: 'members' }));
+  ctl
+    .command('node')
+    .description('remove a node from the cluster')
+    .command('remove <address>')
+    .description('remove its PD member and binlog node, and move its replicas away; the node then exits')
+    .action((address: string) => ask({ kind: 'remove-node', address }));
   addStoreCommands(ctl, ask);
   addColumnarCommands(ctl, ask);
   addRegionCommands(ctl, ask);

@@ -1,11 +1,11 @@
 /** Sends one `shoal ctl` request to PD and prints the response as a table or as JSON. */
 
 import { ConfigError, createLogger, realEnv, within } from '../../base/index.ts';
-import { GrpcChannel, pdpb, type RpcSecurity, rpcErrorOf } from '../../base/rpc/index.ts';
-import { type AdminQuestion, type Health, healthOf, problem, type RuleGroupJson } from '../../pd/index.ts';
-import { GrpcPdClient } from '../../pd/rpc/index.ts';
+import { type RpcSecurity, rpcErrorOf } from '../../base/rpc/index.ts';
+import { type Health, healthOf, problem, type RuleGroupJson } from '../../pd/index.ts';
+import { GrpcPdClient, membersAt } from '../../pd/rpc/index.ts';
 import { withColumnarNodeList } from '../../sql/index.ts';
-import { areTikv, openClusterStorage } from '../../tikv-lite/index.ts';
+import { areTikv, openClusterStorage, type Storage } from '../../tikv-lite/index.ts';
 import { GrpcStoreClient } from '../../tikv-lite/server/index.ts';
 import { readSecurity } from '../certificates/cluster-security.ts';
 import { pdEndpoints } from '../cluster-options.ts';
@@ -14,6 +14,7 @@ import { tableText } from '../shell/table-text.ts';
 import { checkReplicas } from './check-replicas.ts';
 import type { CtlQuestion } from './commands.ts';
 import { clusterHealth, healthText } from './health.ts';
+import { removeNode } from './nodes.ts';
 import { type RecoverOptions, recover } from './recover.ts';
 import { ruleRows } from './rules.ts';
 
@@ -61,19 +62,31 @@ function ask(place: Place, question: Exclude<CtlQuestion, { kind: 'members' }>):
       if (regions.some(({ result }) => result !== 'consistent')) process.exitCode = 1;
       return regions;
     }
+    if (question.kind === 'remove-node') {
+      if (areTikv(await pd.getAllStores())) throw new ConfigError('a TiKV cluster has no nodes; use pd-ctl');
+      const links = { clock: realEnv.clock, pd, security: place.security };
+      return withStorage(pd, { ...place, isTikv: false }, (storage) =>
+        removeNode({ ...links, storage }, question.address),
+      );
+    }
     const isAboutNodes = question.kind === 'columnar-nodes' || question.kind === 'remove-columnar-node';
     const isTikv = isAboutNodes && areTikv(await pd.getAllStores());
-    return isTikv ? askOnTikv(pd, place, question) : pd.ask(question);
+    if (!isTikv) return pd.ask(question);
+    // On TiKV, the list of columnar nodes is in the KV store.
+    return withStorage(pd, { ...place, isTikv }, (storage) => withColumnarNodeList(pd, storage).ask(question));
   });
 }
 
-/** On TiKV, the list of columnar nodes is in the KV store. */
-async function askOnTikv(pd: GrpcPdClient, { security }: Place, question: AdminQuestion): Promise<unknown> {
+async function withStorage(
+  pd: GrpcPdClient,
+  { security, isTikv }: Place & { readonly isTikv: boolean },
+  use: (storage: Storage) => Promise<unknown>,
+): Promise<unknown> {
   const { clock, timers, random } = realEnv;
   const stores = new GrpcStoreClient({ pd, clock, timers, security });
-  const storage = openClusterStorage({ pd, stores, isTikv: true, clock, timers, random });
+  const storage = openClusterStorage({ pd, stores, isTikv, clock, timers, random });
   try {
-    return await withColumnarNodeList(pd, storage).ask(question);
+    return await use(storage);
   } finally {
     await storage.close();
     await stores.close();
@@ -101,10 +114,8 @@ async function withPd<T>({ endpoints, security }: Place, use: (driver: GrpcPdCli
 async function members({ endpoints, security }: Place, timeoutMs = CONNECT_LIMIT_MS): Promise<readonly object[]> {
   const failures: string[] = [];
   for (const address of endpoints) {
-    const channel = new GrpcChannel({ address, clock: realEnv.clock, security });
     try {
-      const request = pdpb.GetMembersRequest.create();
-      const response = await channel.client(pdpb.PDDefinition).getMembers(request, { timeoutMs });
+      const response = await membersAt(address, { clock: realEnv.clock, security }, timeoutMs);
       return response.members.map(({ name, memberId, clientUrls, peerUrls }) => ({
         name,
         memberId: String(memberId),
@@ -114,8 +125,6 @@ async function members({ endpoints, security }: Place, timeoutMs = CONNECT_LIMIT
       }));
     } catch (error) {
       failures.push(rpcErrorOf(error).message);
-    } finally {
-      channel.close();
     }
   }
   throw unreachableError(endpoints, failures);

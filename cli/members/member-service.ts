@@ -4,9 +4,9 @@
  */
 
 import { type Clock, type Logger, recoverWith, reportIfBug, type Timers } from '../../base/index.ts';
-import { GrpcChannel, type GrpcServer, memberinfo, pdpb, RpcError, type RpcSecurity } from '../../base/rpc/index.ts';
+import { GrpcChannel, type GrpcServer, memberinfo, RpcError, type RpcSecurity } from '../../base/rpc/index.ts';
 import { binlogAddresses } from '../../binlog/remote/index.ts';
-import { type GrpcPdClient, TikvPdApi } from '../../pd/rpc/index.ts';
+import { type GrpcPdClient, membersAt, TikvPdApi } from '../../pd/rpc/index.ts';
 import type { ClusterMembers, DetailRequest, MemberReport } from '../../sql/index.ts';
 import { withColumnarNodeList } from '../../sql/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
@@ -75,24 +75,17 @@ export function clusterMembers(links: MemberLinks, own: () => OwnMember): Cluste
 }
 
 async function drivers(links: MemberLinks): Promise<readonly Place[]> {
-  const { endpoints, clock, security } = links;
-  for (const address of endpoints) {
-    const channel = new GrpcChannel({ address, clock, security });
+  for (const address of new Set([links.pd.leaderAddress, ...links.endpoints])) {
     try {
-      const request = pdpb.GetMembersRequest.create();
-      const { members, leader } = await channel
-        .client(pdpb.PDDefinition)
-        .getMembers(request, { timeoutMs: TIMEOUT_MS });
-      return members.map(({ clientUrls, memberId }) => ({
+      const { members, leader } = await membersAt(address, links, TIMEOUT_MS);
+      return members.map(({ clientUrls, peerUrls, memberId }) => ({
         type: 'pd',
-        instance: (clientUrls[0] ?? '').replace(/^https?:\/\//, ''),
+        instance: (clientUrls[0] ?? peerUrls[0] ?? '').replace(/^https?:\/\//, ''),
         isLeader: memberId === leader?.memberId,
       }));
     } catch (error) {
       // Try the next endpoint.
       reportIfBug(error);
-    } finally {
-      channel.close();
     }
   }
   return configuredDrivers(links);

@@ -15,6 +15,8 @@ export interface OwnMember extends Pick<MemberReport, 'type' | 'instance' | 'sta
   readonly tables: readonly (keyof Config)[];
   /** The details that the process can add to its report, by topic. */
   readonly topics: Topics;
+  /** Another role reports the CPU and memory of this process. */
+  readonly sharesProcess?: boolean;
 }
 
 export type Topics = Readonly<Record<string, (sinceMs: number) => unknown>>;
@@ -22,12 +24,19 @@ export type Topics = Readonly<Record<string, (sinceMs: number) => unknown>>;
 const startedAtMs = Date.now() - Math.round(process.uptime() * 1000);
 
 export async function ownReport(
-  { config, memory, tables, topics, ...place }: OwnMember,
+  { config, memory, tables, topics, sharesProcess = false, ...place }: OwnMember,
   request: DetailRequest | undefined,
 ): Promise<MemberReport> {
   const isKnown = request !== undefined && Object.hasOwn(topics, request.topic);
   const details = isKnown ? await topics[request.topic]?.(request.sinceMs) : undefined;
-  return { ...place, version, startedAtMs, config: flat(config, tables), load: load(memory), details };
+  return {
+    ...place,
+    version,
+    startedAtMs,
+    config: flat(config, tables),
+    load: sharesProcess ? [] : load(memory),
+    details,
+  };
 }
 
 /**

@@ -1,64 +1,212 @@
 /**
- * `shoal start --addr`: a node of a cluster. It runs a gateway, a store, a PD member and a binlog node in one process,
- * with the same code as the separate roles. Its data directory has the layout of a single server's.
+ * `shoal start --addr`: a node of a cluster. It runs a gateway and a store in one process, and on some nodes a PD member
+ * and a binlog node, with the same code as the separate roles. Its data directory has the layout of a single server's.
  */
 
 import { join } from 'node:path';
-import { ConfigError, type Env, type Logger, type MemoryBudget, Opened } from '../../base/index.ts';
-import { binlogpb, cdcpb, deadlock, debugpb, tikvpb } from '../../base/rpc/index.ts';
-import { refuseForeignDirectory } from '../../tikv-lite/index.ts';
-import { parseAddress } from '../cluster-options.ts';
+import {
+  ConfigError,
+  type Env,
+  type Logger,
+  type MemoryBudget,
+  Opened,
+  recoverWith,
+  within,
+} from '../../base/index.ts';
+import { cdcpb, deadlock, debugpb, tikvpb } from '../../base/rpc/index.ts';
+import {
+  claimDirectory,
+  refuseForeignDirectory,
+  retryUntilPdResponds,
+  takeReplacement,
+} from '../../tikv-lite/index.ts';
 import type { Config } from '../config.ts';
-import { announceBinlog, openBinlogPart } from '../roles/binlog.ts';
-import { openPdPart, untilLeadingAlone } from '../roles/pd.ts';
+import { holdHistory } from '../roles/binlog-members.ts';
 import { RoleServer } from '../roles/role-server.ts';
 import { openGateway, openGatewayClients } from '../roles/sql.ts';
-import { openStorePart } from '../roles/store.ts';
+import { openStorePart, type StorePart, type StorePlace } from '../roles/store.ts';
 import type { RunningRole } from '../run-role.ts';
+import { storesIn } from '../several-stores/store-count.ts';
+import type { SqlFrontEndOptions } from '../sql-front-end.ts';
+import { Discovery } from './discovery.ts';
+import { Membership } from './membership.ts';
+import {
+  type DirectoryState,
+  pdStateIn,
+  planStart,
+  readRecord,
+  type StartPlan,
+  writeRecord,
+} from './node-directory.ts';
+import { gatewayHost, nodeAddress } from './settings.ts';
 
-/** The services that need PD to open, and that therefore start after the port. */
-const LATER_SERVICES = [
+/** These services start after the port, because a new store needs PD to open. */
+const STORE_SERVICES = [
   tikvpb.TikvDefinition,
   cdcpb.ChangeDataDefinition,
   deadlock.DeadlockDefinition,
   debugpb.DebugDefinition,
-  binlogpb.BinaryLogDefinition,
 ] as const;
 
+/** The limit for deregistering, which needs other nodes. They may be stopping too. */
+const DEREGISTER_MS = 4000;
+/** The time for the handover and for closing the store, after which the process exits anyway. */
+const CLOSE_MS = 30_000;
+
+/** The parts that write to the cluster when they close. Without a quorum they are abandoned, so that the store closes. */
+class ClusterClients extends Opened {
+  readonly #env: Env;
+  readonly #log: Logger;
+
+  constructor(env: Env, log: Logger) {
+    super();
+    this.#env = env;
+    this.#log = log;
+  }
+
+  override async close(): Promise<void> {
+    const closing = super.close().then(
+      () => true,
+      recoverWith(() => false),
+    );
+    if ((await within(this.#env.timers, DEREGISTER_MS, closing)) !== true)
+      this.#log.warn('the cluster does not respond; stopping without deregistering this node');
+  }
+}
+
+/** The gateway is where its store is. Only the first node runs `--init`, because several would run it at once. */
+function nodeConfig(config: Config, log: Logger): Config {
+  const { server, store, node } = config;
+  const isFirst = node.join.length === 0 || node.join[0] === nodeAddress(config);
+  if (!isFirst && server.init !== '') log.warn('--init is ignored on a node that joins; only the first node runs it');
+  return {
+    ...config,
+    server: { ...server, labels: { ...store.labels, ...server.labels }, init: isFirst ? server.init : '' },
+  };
+}
+
+/** Locks and verifies the directory, before PD's files in it are changed. */
+async function claim(
+  env: Env,
+  directory: string,
+  opened: Opened,
+): Promise<DirectoryState & Required<Pick<StorePlace, 'claimed'>>> {
+  const { disk } = env;
+  await refuseForeignDirectory(disk, directory);
+  if ((await storesIn(directory)) > 1)
+    throw new ConfigError(
+      `${directory} holds several stores, but a node has one: move the data with \`shoal backup\` and \`shoal restore\``,
+    );
+  await takeReplacement(disk, directory, join(directory, 'pd'));
+  const claimed = opened.add(await claimDirectory(env, { directory }), (it) => it.release());
+  const storeClusterId = claimed.identity && BigInt(claimed.identity.clusterId);
+  return { claimed, storeClusterId, record: await readRecord(disk, directory), pd: await pdStateIn(disk, directory) };
+}
+
+/** Finds or creates the cluster, records it, and opens the PD member that the node already has or begins with. */
+async function enterCluster(
+  server: RoleServer,
+  discovery: Discovery,
+  membership: Membership,
+  state: DirectoryState,
+): Promise<StartPlan> {
+  const { env, config } = server.process;
+  const record = ({ clusterId, peers }: StartPlan): Promise<void> =>
+    writeRecord(env.disk, config.server['data-dir'], {
+      address: server.reachedAt,
+      clusterId: clusterId?.toString(),
+      peers,
+    });
+  const intent = planStart(config, state);
+  if (intent.clusterId !== undefined) await discovery.refuseOtherClusters(config.node.join, intent.clusterId);
+  else if (intent.kind === 'join') await record(intent);
+  const plan = await discovery.confirm(intent);
+  if (state.pd !== 'none' || plan.kind === 'create') await membership.openMember();
+  const clusterId = plan.clusterId ?? membership.member?.clusterId;
+  if (plan.clusterId === undefined && clusterId !== undefined)
+    await discovery.refuseOtherClusters(config.node.join, clusterId);
+  if (plan.kind !== 'resume') await record({ ...plan, clusterId });
+  return { ...plan, clusterId };
+}
+
+function gatewayOptions(
+  config: Config,
+  { node, source }: StorePart,
+  membership: Membership,
+): Partial<SqlFrontEndOptions> {
+  return {
+    advertisedHost: gatewayHost(config),
+    moreTables: ['node'],
+    copiesDirectory: join(config.server['data-dir'], 'columnar'),
+    registerMetrics: (metrics) => {
+      metrics.include(source.metrics);
+      membership.exportTo(metrics);
+    },
+    checkHealth: () => {
+      if (node.store.failure !== undefined) throw node.store.failure;
+    },
+    status: () => ({ address: nodeAddress(config), store: source.status(), ...membership.status() }),
+  };
+}
+
 /** Starts the node, waiting for as long as the cluster is unreachable. Rejects if a step fails. */
-export async function openNode(env: Env, config: Config, log: Logger, memory: MemoryBudget): Promise<RunningRole> {
+export async function openNode(env: Env, given: Config, log: Logger, memory: MemoryBudget): Promise<RunningRole> {
+  const config = nodeConfig(given, log);
   const { 'data-dir': directory } = config.server;
-  if (parseAddress(config.node.addr).port === 0)
-    throw new ConfigError('node.addr: the port cannot be 0, because the other nodes must know it');
   const opened = new Opened();
+  const ofClients = new ClusterClients(env, log);
   try {
-    await refuseForeignDirectory(env.disk, directory);
-    const server = await RoleServer.open({ env, config, log, memory }, { ...config.server, ...config.node }, opened);
+    const settings = { ...config.server, ...config.node, gatewayHost: gatewayHost(config) };
+    const server = await RoleServer.open({ env, config, log, memory }, settings, opened);
     const { reachedAt, security, tlsStatus } = server;
-    for (const service of LATER_SERVICES) server.grpc.reserve(service);
-    const name = reachedAt.replaceAll(/[^A-Za-z0-9.]+/g, '-');
-    const pdSettings = { ...config.pd, name, join: config.node.join, 'data-dir': join(directory, 'pd') };
-    const driver = await openPdPart(server, pdSettings, opened);
+    const { claimed, ...state } = await claim(env, directory, opened);
+    for (const service of STORE_SERVICES) server.grpc.reserve(service);
+    const membership = opened.add(new Membership(server), (it) => it.close());
+    const discovery = new Discovery(server, Buffer.from(env.random.bytes(16)).toString('hex'));
     // The store closes after the port.
     const ofStore = opened.add(new Opened(), (it) => it.close());
     const address = await server.listen(opened);
-    driver.member.reachableAt(reachedAt);
-    await untilLeadingAlone(env, driver.member);
-    const endpoints = [...config.node.join, reachedAt];
-    const store = await openStorePart(server, { directory, endpoints, ownMember: driver.member }, ofStore);
-    const { pd, node: ownStore, expelled } = store;
+    const { clusterId, peers } = await enterCluster(server, discovery, membership, state);
+    const own = membership.member === undefined ? [] : [reachedAt];
+    const endpoints = [...new Set([...own, ...peers, ...config.node.join, reachedAt])];
+    const store = await openStorePart(
+      server,
+      { directory, claimed, endpoints, clusterId, ownMember: membership },
+      ofStore,
+    );
+    const { pd, node: ownStore } = store;
     await ownStore.registered;
-    opened.add(driver.member, (it) => it.handOver());
+    opened.add(membership, (it) => it.member?.handOver());
     opened.add(ownStore, (it) => it.handOver());
-    const clients = await openGatewayClients(server.process, { pd, endpoints, security, tlsStatus, ownStore }, opened);
-    const roles = [store.source, driver.source];
-    if (config.binlog.mode === 'on') {
-      const place = { directory, pd, storage: clients.storage, feed: clients.feed };
-      roles.push(await announceBinlog(server, await openBinlogPart(server, place, opened), place, opened));
-    }
-    const gateway = await openGateway(server.process, clients, roles, opened);
-    return { ...gateway, listeners: [...gateway.listeners, { role: 'node', address }], expelled };
+    if (membership.members.length === 1 && config.binlog.mode === 'on')
+      await retryUntilPdResponds(server.links, () => holdHistory(pd, reachedAt));
+    const clients = await openGatewayClients(
+      server.process,
+      { pd, endpoints, security, tlsStatus, ownStore },
+      ofClients,
+    );
+    const { storage, feed } = clients;
+    ofClients.add(membership, (it) => it.stop());
+    await membership.start({
+      directory,
+      pd,
+      storage,
+      feed,
+      storeId: ownStore.storeId,
+      formerAddress: state.record?.address,
+    });
+    const gateway = await openGateway(server.process, clients, gatewayOptions(config, store, membership), ofClients);
+    return {
+      ...gateway,
+      listeners: [...gateway.listeners, { role: 'node', address }],
+      greeting: `${gateway.greeting}\nThis is a node of cluster ${pd.clusterId}. Add nodes with --join ${reachedAt}`,
+      expelled: Promise.race([store.expelled, membership.removed]),
+      close: () => gateway.close().finally(() => opened.close()),
+      closesWithinMs: (gateway.closesWithinMs ?? 0) + CLOSE_MS,
+      abandonsRequests: true,
+    };
   } catch (error) {
+    await ofClients.close();
     await opened.close();
     throw error;
   }

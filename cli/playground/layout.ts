@@ -9,10 +9,10 @@
 import { join } from 'node:path';
 import type { TikvNode } from './tikv/nodes.ts';
 
-export type PlaygroundRole = 'pd' | 'store' | 'columnar' | 'sql' | 'binlog';
+export type PlaygroundRole = 'node' | 'pd' | 'store' | 'columnar' | 'sql' | 'binlog';
 
 /** The roles in startup order. */
-export const ROLES: readonly PlaygroundRole[] = ['pd', 'store', 'columnar', 'sql', 'binlog'];
+export const ROLES: readonly PlaygroundRole[] = ['node', 'pd', 'store', 'columnar', 'sql', 'binlog'];
 
 export type RoleCounts = Readonly<Record<PlaygroundRole, number>>;
 
@@ -48,6 +48,8 @@ export const PORTS = 100;
 const STATUS_OFFSET = 50;
 
 const PLACES: Readonly<Record<PlaygroundRole, { readonly offset: number; readonly most: number }>> = {
+  /** Nodes take the place of gateways, and listen for each other on the ports of PD. */
+  node: { offset: 0, most: 10 },
   sql: { offset: 0, most: 10 },
   pd: { offset: 10, most: 10 },
   store: { offset: 20, most: 20 },
@@ -79,10 +81,11 @@ function labelsOf(labels: string, at: number): string {
 export function layOut(options: LayoutOptions): readonly PlannedProcess[] {
   const { counts, directory, basePort, formerPdCount, labels, tlsFlags = [] } = options;
   const portOf = (role: PlaygroundRole, number: number): number => basePort + PLACES[role].offset + number - 1;
-  const addresses = Array.from({ length: counts.pd }, (_, i) => `${HOST}:${portOf('pd', i + 1)}`);
+  const addresses = Array.from({ length: counts.node || counts.pd }, (_, i) => `${HOST}:${portOf('pd', i + 1)}`);
   const drivers = addresses.join(',');
   const group = addresses.map((address, i) => `${nameOf('pd', i + 1)}=${address}`).join(',');
   const inCluster = (role: PlaygroundRole, number: number): readonly string[] => {
+    if (role === 'node') return ['--addr', `${HOST}:${portOf('pd', number)}`, '--join', drivers];
     if (role !== 'pd') return ['--pd', drivers];
     const name = ['--name', nameOf(role, number)];
     if (formerPdCount === 0) return counts.pd === 1 ? name : [...name, '--initial-cluster', group];
@@ -94,10 +97,10 @@ export function layOut(options: LayoutOptions): readonly PlannedProcess[] {
       const name = nameOf(role, i + 1);
       const place = { port, statusPort: port + STATUS_OFFSET, directory: join(directory, name) };
       const common = ['--status-port', String(place.statusPort), '--data-dir', place.directory, ...tlsFlags];
-      const listen = role === 'sql' ? ['--sql-port', String(port)] : ['--addr', `${HOST}:${port}`];
-      const own = role === 'store' && labels !== undefined ? labelsOf(labels, i) : undefined;
+      const listen = role === 'sql' || role === 'node' ? ['--sql-port', String(port)] : ['--addr', `${HOST}:${port}`];
+      const own = (role === 'store' || role === 'node') && labels !== undefined ? labelsOf(labels, i) : undefined;
       const words = [
-        role,
+        role === 'node' ? 'start' : role,
         ...inCluster(role, i + 1),
         ...listen,
         ...common,

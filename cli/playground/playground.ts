@@ -28,6 +28,7 @@ import { type NodePlace, planTikv, REPLICAS } from './tikv/nodes.ts';
 import { findTikvPrograms } from './tikv/programs.ts';
 
 export interface PlaygroundFlags {
+  readonly nodes?: number;
   readonly pd?: number;
   readonly store?: number;
   readonly sql?: number;
@@ -45,8 +46,15 @@ export interface PlaygroundFlags {
   readonly json?: boolean;
 }
 
-const DEFAULT_COUNTS: Readonly<Record<PlaygroundRole, number>> = { pd: 3, store: 3, columnar: 0, sql: 2, binlog: 1 };
-const LEAST: Readonly<Record<PlaygroundRole, number>> = { pd: 1, store: 1, columnar: 0, sql: 0, binlog: 0 };
+const DEFAULT_COUNTS: Readonly<Record<PlaygroundRole, number>> = {
+  node: 3,
+  pd: 3,
+  store: 3,
+  columnar: 0,
+  sql: 2,
+  binlog: 1,
+};
+const LEAST: Readonly<Record<PlaygroundRole, number>> = { node: 1, pd: 1, store: 1, columnar: 0, sql: 0, binlog: 0 };
 /** The maximum number of binlog nodes when there are columnar nodes, which share their port range. */
 const MAX_BINLOG_WITH_COLUMNAR = 5;
 const MAX_PORT = 65_535;
@@ -64,17 +72,28 @@ function formerCount(directory: string, role: PlaygroundRole): number {
  */
 function countOf(role: PlaygroundRole, given: number | undefined, directory: string): number {
   const former = formerCount(directory, role);
-  const holdsData = role === 'store' || role === 'pd';
+  const holdsData = role === 'store' || role === 'pd' || role === 'node';
+  const flag = role === 'node' ? '--nodes' : `--${role}`;
   const count = given ?? (holdsData && former > 0 ? former : DEFAULT_COUNTS[role]);
   if (count < LEAST[role] || count > mostOf(role)) {
-    throw new ConfigError(`--${role} ${count}: the count must be from ${LEAST[role]} to ${mostOf(role)}`);
+    throw new ConfigError(`${flag} ${count}: the count must be from ${LEAST[role]} to ${mostOf(role)}`);
   }
   if (holdsData && count < former) {
     throw new ConfigError(
-      `--${role} ${count}: ${directory} holds the data of ${former} ${role} processes; start at least as many, or choose another --data-dir`,
+      `${flag} ${count}: ${directory} holds the data of ${former} ${role} processes; start at least as many, or choose another --data-dir`,
     );
   }
   return count;
+}
+
+/** Returns whether the playground consists of equal nodes. Throws ConfigError if it would have separate roles too. */
+function usesNodes(flags: Partial<PlaygroundFlags>, directory: string): boolean {
+  if (flags.nodes === undefined && formerCount(directory, 'node') === 0) return false;
+  const other = (['pd', 'store', 'sql', 'binlog', 'tikv'] as const).find((flag) => flags[flag] !== undefined);
+  if (other !== undefined) throw new ConfigError(`--${other} does not apply to a playground of equal nodes (--nodes)`);
+  if (formerCount(directory, 'pd') > 0)
+    throw new ConfigError(`${directory} holds the data of separate roles; omit --nodes, or choose another --data-dir`);
+  return true;
 }
 
 function plan({ dataDir, basePort, ...flags }: PlaygroundFlags): readonly PlannedProcess[] {
@@ -83,7 +102,11 @@ function plan({ dataDir, basePort, ...flags }: PlaygroundFlags): readonly Planne
       `--base-port ${basePort}: a playground needs ${PORTS} consecutive ports between 1 and ${MAX_PORT}`,
     );
   }
-  const countsOf = (role: PlaygroundRole): number => countOf(role, flags[role], dataDir);
+  const hasNodes = usesNodes(flags, dataDir);
+  const countsOf = (role: PlaygroundRole): number => {
+    if (role === 'node') return hasNodes ? countOf(role, flags.nodes, dataDir) : 0;
+    return hasNodes && role !== 'columnar' ? 0 : countOf(role, flags[role], dataDir);
+  };
   const counts = Object.fromEntries(ROLES.map((role) => [role, countsOf(role)])) as RoleCounts;
   if (counts.columnar > 0 && counts.binlog > MAX_BINLOG_WITH_COLUMNAR) {
     throw new ConfigError(
@@ -160,7 +183,7 @@ function announce(parts: readonly Part[], { dataDir, json, tls, tikv }: Playgrou
   }
   const rows = parts.map(({ plan: { role, name, port, statusPort, tikv: node }, pid }) => {
     const scheme = node?.certificates === undefined ? 'http' : 'https';
-    const address = role === 'sql' ? `mysql://root@${HOST}:${port}` : `${HOST}:${port}`;
+    const address = role === 'sql' || role === 'node' ? `mysql://root@${HOST}:${port}` : `${HOST}:${port}`;
     return `  ${name.padEnd(12)}${address.padEnd(30)}${scheme}://${HOST}:${statusPort}  process ${pid}\n`;
   });
   if (tikv !== undefined) rows.push('TiKV and PD write their logs to their own directories.\n');

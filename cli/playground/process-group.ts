@@ -7,7 +7,7 @@ import type { PlannedProcess, PlaygroundRole } from './layout.ts';
 import { Part } from './part.ts';
 
 /** Clients are stopped before the processes that serve them. */
-const ENDING_ORDER: readonly PlaygroundRole[] = ['sql', 'columnar', 'binlog', 'store', 'pd'];
+const ENDING_ORDER: readonly PlaygroundRole[] = ['sql', 'columnar', 'binlog', 'store', 'pd', 'node'];
 
 export interface ProcessGroupOptions {
   /** Additional command-line arguments for every process. */

@@ -13,7 +13,7 @@ import {
   type Timers,
 } from '../../base/index.ts';
 import { type BinlogNode, useNewestFormat } from '../../binlog/index.ts';
-import { nodeVersions } from '../../binlog/remote/index.ts';
+import { announceNode, nodeVersions } from '../../binlog/remote/index.ts';
 import type { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { readActiveVersion } from '../../sql/index.ts';
 import { notifiedTask, type Storage } from '../../tikv-lite/index.ts';
@@ -31,6 +31,22 @@ interface MembersOptions {
   readonly storage: Storage;
   readonly timers: Timers;
   readonly logger: Logger;
+}
+
+/** Stops GC where it is, unless the node has a barrier. A former single server has none until its binlog is open. */
+export async function holdHistory(pd: GrpcPdClient, address: string): Promise<void> {
+  const name = `${BARRIER}${address}`;
+  if (!(await pd.gcBarriers()).includes(name))
+    await pd.setGcBarrier(name, (await pd.getGcState()).txnSafePoint, HOLD_SECONDS);
+}
+
+/** Removes a node for good, so that neither GC nor an upgrade waits for it. Returns false if there is no such node. */
+export async function removeBinlogNode(pd: GrpcPdClient, storage: Storage, address: string): Promise<boolean> {
+  const name = `${BARRIER}${address}`;
+  if (!(await pd.gcBarriers()).includes(name) && !(await nodeVersions(storage)).has(address)) return false;
+  await announceNode(storage, address, false);
+  await pd.deleteGcBarrier(name);
+  return true;
 }
 
 export class BinlogMembers {

@@ -28,6 +28,7 @@ import {
 } from '../../pd/rpc/index.ts';
 import { addressText, lockDirectory, lockInKernel } from '../cluster-options.ts';
 import type { Config } from '../config.ts';
+import { addAdmissionService } from '../node/admission.ts';
 import type { RunningRole } from '../run-role.ts';
 import { scheduleOf } from '../schedule-options.ts';
 import { registerHealthMetric } from '../status/health/health-metric.ts';
@@ -41,7 +42,7 @@ const ALL_REGIONS = 100_000;
 const START_LIMIT_MS = 10_000;
 const START_POLL_MS = 5;
 
-export type PdSettings = Pick<Config['pd'], 'name' | 'join' | 'initial-cluster' | 'recover-from' | 'data-dir'>;
+export type PdPlace = Pick<ReplicatedPdOptions, 'name' | 'directory' | 'beginning'>;
 
 export interface PdPart {
   readonly member: ReplicatedPd;
@@ -136,7 +137,7 @@ function registerHealthMetrics(metrics: Metrics, member: ReplicatedPd): void {
 /** Decides whether this member bootstraps, joins or rebuilds a cluster. Throws ConfigError for conflicting settings. */
 function beginningOf(
   env: Env,
-  pd: PdSettings,
+  pd: Config['pd'],
   address: string,
   security: RpcSecurity | undefined,
   logger: Logger,
@@ -177,11 +178,10 @@ function beginningOf(
 }
 
 /** Opens a PD member and adds its services to `server`. Rejects with DiskError, ConfigError or PdError. */
-export async function openPdPart(server: RoleServer, settings: PdSettings, opened: Opened): Promise<PdPart> {
+export async function openPdPart(server: RoleServer, place: PdPlace, opened: Opened): Promise<PdPart> {
   const { env, config, log } = server.process;
   const { links, reachedAt } = server;
-  const { name, 'data-dir': directory } = settings;
-  const beginning = beginningOf(env, settings, reachedAt, server.security, log);
+  const { name, directory, beginning } = place;
   opened.add(await lockDirectory(env.disk, directory), (lock) => lock.release());
   // Taking the kernel lock writes files, so a damaged directory is refused before that.
   await verifyMemberDirectory(env.disk, directory, beginning);
@@ -195,6 +195,7 @@ export async function openPdPart(server: RoleServer, settings: PdSettings, opene
   );
   server.cluster ??= member;
   opened.add(addReplicatedService(server.grpc, member, links), (it) => it.close());
+  addAdmissionService(server.grpc, member, links);
   const health = async (): Promise<void> => {
     if (member.leader === undefined) throw new Error('PD has no leader');
     await member.driver?.getTs();
@@ -209,7 +210,9 @@ export async function openPdRole(env: Env, config: Config, log: Logger, memory: 
   const opened = new Opened();
   try {
     const server = await RoleServer.open({ env, config, log, memory }, config.pd, opened);
-    const { member, source } = await openPdPart(server, config.pd, opened);
+    const { name, 'data-dir': directory } = config.pd;
+    const beginning = beginningOf(env, config.pd, server.reachedAt, server.security, log);
+    const { member, source } = await openPdPart(server, { name, directory, beginning }, opened);
     const address = await server.listen(opened);
     member.reachableAt(server.reachedAt);
     const status = await server.openStatus(source, opened);

@@ -35,6 +35,8 @@ export interface RoleServerSettings {
   readonly 'status-port': number;
   readonly 'data-dir': string;
   readonly 'tikv-only'?: 'on' | 'off';
+  /** Set on a node. Its gateway has the status port, on this host, and reports the CPU and memory of the process. */
+  readonly gatewayHost?: string;
 }
 
 export interface ReportedRole extends StatusSource {
@@ -54,7 +56,7 @@ export class RoleServer {
   store: StoreNode | undefined;
   readonly #settings: RoleServerSettings;
   readonly #guard: IdentityGuard;
-  readonly #members: OwnMember[] = [];
+  readonly #members = new Set<OwnMember>();
   #address: Address;
 
   private constructor(process: ProcessParts, settings: RoleServerSettings, security: RpcSecurity | undefined) {
@@ -73,7 +75,7 @@ export class RoleServer {
     });
     const isTikvOnly = settings['tikv-only'] === 'on';
     this.grpc = new GrpcServer({ security, guard: this.#guard, logger, isTikvOnly, directStreams: env.timers });
-    addMemberService(this.grpc, () => this.#members);
+    addMemberService(this.grpc, () => [...this.#members]);
   }
 
   static async open(process: ProcessParts, settings: RoleServerSettings, opened: Opened): Promise<RoleServer> {
@@ -86,7 +88,8 @@ export class RoleServer {
   }
 
   get statusAddress(): string {
-    return statusAddressOf(this.#address, this.#settings['status-port']);
+    const { gatewayHost: host = this.#address.host, 'status-port': port } = this.#settings;
+    return statusAddressOf({ host, port }, port);
   }
 
   /** The options that every client of another process takes. */
@@ -109,11 +112,13 @@ export class RoleServer {
     registerMemory(metrics, memory);
     registerCertificates(metrics, { cluster: security && (() => security.certificates.cert) });
     exportMetric(metrics, 'shoal_foreign_cluster_requests', () => this.#guard.foreignRequests);
-    const history = opened.add(new MetricHistory(env), (it) => it.close());
+    const sharesProcess = this.#settings.gatewayHost !== undefined;
+    const history = opened.add(new MetricHistory(env, { sharesProcess }), (it) => it.close());
     history.start(metrics, () => healthFailure(role, REPORT_LIMIT_MS, () => undefined));
     const tables = [...role.tables, 'limits', 'security', 'log'] as const;
     const topics: Topics = { metrics: (sinceMs) => history.report(sinceMs), ...role.topics };
-    this.#members.push({ type, instance, statusAddress, config, memory, tables, topics });
+    const member = { type, instance, statusAddress, config, memory, tables, topics, sharesProcess };
+    this.#members.add(opened.add(member, (it) => void this.#members.delete(it)));
     return role;
   }
 

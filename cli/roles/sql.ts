@@ -35,9 +35,8 @@ import type { Config } from '../config.ts';
 import { clusterMembers } from '../members/member-service.ts';
 import type { OwnMember } from '../members/own-report.ts';
 import type { RunningRole } from '../run-role.ts';
-import { type ColumnarNodesLink, openSqlFrontEnd } from '../sql-front-end.ts';
+import { type ColumnarNodesLink, openSqlFrontEnd, type SqlFrontEndOptions } from '../sql-front-end.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
-import type { StatusSource } from '../status/status-server.ts';
 import { BinlogMembers } from './binlog-members.ts';
 import { detectTikv } from './detect-tikv.ts';
 import type { ProcessParts } from './role-server.ts';
@@ -164,24 +163,25 @@ function registerStoreMetrics(metrics: Metrics, stores: GrpcStoreClient, storage
   );
 }
 
-/** Opens the SQL layer and its ports. The status port also reports on `otherRoles`. Closing the result closes `opened`. */
+/** Opens the SQL layer and its ports. A node adds its other roles with `more`. Closing the result closes `opened`. */
 export async function openGateway(
   { env, config, log, memory }: ProcessParts,
   { stores, tlsStatus, ...below }: GatewayClients,
-  otherRoles: readonly StatusSource[],
+  more: Partial<SqlFrontEndOptions>,
   opened: Opened,
 ): Promise<RunningRole> {
   const frontEnd = await openSqlFrontEnd(env, config, log, opened, {
     ...below,
+    ...more,
     memory,
     isShared: true,
-    registerMetrics: (metrics) => {
+    registerMetrics: (metrics, timestamps) => {
       registerStoreMetrics(metrics, stores, below.storage);
-      for (const role of otherRoles) metrics.include(role.metrics);
+      more.registerMetrics?.(metrics, timestamps);
     },
-    checkHealth: () => undefined,
+    checkHealth: () => more.checkHealth?.(),
     status: () => ({
-      ...Object.assign({}, ...otherRoles.map((role) => role.status())),
+      ...more.status?.(),
       labels: config.server.labels,
       unreachableStores: unreachable(stores),
       ...tlsStatus,
@@ -205,7 +205,7 @@ export async function openSqlRole(env: Env, config: Config, log: Logger, memory:
     opened.add(pd, (it) => it.close());
     const parts = { env, config, log, memory };
     const clients = await openGatewayClients(parts, { pd, endpoints, security, tlsStatus }, opened);
-    return await openGateway(parts, clients, [], opened);
+    return await openGateway(parts, clients, {}, opened);
   } catch (error) {
     await opened.close();
     throw error;

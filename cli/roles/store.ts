@@ -3,6 +3,7 @@
 import { ConfigError, type Env, type Logger, type MemoryBudget, Metrics, Opened } from '../../base/index.ts';
 import { GrpcPdClient, type GrpcPdClientOptions } from '../../pd/rpc/index.ts';
 import {
+  type ClaimedDirectory,
   measureStoreMemory,
   openStoreNode,
   readStoreIdentity,
@@ -28,8 +29,9 @@ import type { StatusSource } from '../status/status-server.ts';
 import { registerStoreMetrics } from '../status/store-metrics.ts';
 import { RoleServer } from './role-server.ts';
 
-export interface StorePlace extends Pick<GrpcPdClientOptions, 'endpoints' | 'ownMember'> {
+export interface StorePlace extends Pick<GrpcPdClientOptions, 'endpoints' | 'ownMember' | 'clusterId'> {
   readonly directory: string;
+  readonly claimed?: ClaimedDirectory;
 }
 
 export interface StorePart {
@@ -82,7 +84,7 @@ export async function openStorePart(server: RoleServer, place: StorePlace, opene
   // A store that already knows its cluster id opens without PD, because its regions need their replicas even while PD
   // is down.
   const identity = await readStoreIdentity(env.disk, place.directory);
-  const clusterId = identity && BigInt(identity.clusterId);
+  const clusterId = identity === undefined ? place.clusterId : BigInt(identity.clusterId);
   const pd = opened.add(await GrpcPdClient.connect({ ...server.links, ...place, clusterId }), (it) => it.close());
   const links = { ...server.links, pd };
   let expel: (reason: string) => void = () => undefined;
@@ -95,6 +97,7 @@ export async function openStorePart(server: RoleServer, place: StorePlace, opene
     expelled: (reason) =>
       expel(`${reason.message}: the store was removed while it was offline, so its data is obsolete`),
     directory: place.directory,
+    claimed: place.claimed,
     pd,
     transport: opened.add(new GrpcStoreTransport(links), (it) => it.close()),
     deadlocks: opened.add(new GrpcDeadlockClient(links), (it) => it.close()),

@@ -25,8 +25,10 @@ export interface SeveralStoresFlags {
   readonly endWithInput?: boolean;
 }
 
+type SeparateRole = Exclude<PlaygroundRole, 'node'>;
+
 /** Port offsets from the SQL port, the same as in a playground. */
-const OFFSETS: Readonly<Record<PlaygroundRole, number>> = { sql: 0, pd: 10, store: 20, binlog: 40, columnar: 45 };
+const OFFSETS: Readonly<Record<SeparateRole, number>> = { sql: 0, pd: 10, store: 20, binlog: 40, columnar: 45 };
 const STATUS_OFFSET = 50;
 const PORTS = 100;
 const MAX_PORT = 65_535;
@@ -42,7 +44,7 @@ function layOut(config: Config, stores: number): readonly PlannedProcess[] {
       `--status-port ${front}: with several stores, the ${PORTS} ports starting at ${base} are reserved`,
     );
   const driver = `${HOST}:${base + OFFSETS.pd}`;
-  const plan = (role: PlaygroundRole, number: number, own: string, words: readonly string[]): PlannedProcess => {
+  const plan = (role: SeparateRole, number: number, own: string, words: readonly string[]): PlannedProcess => {
     const port = base + OFFSETS[role] + number - 1;
     const isFront = role === 'sql' && number === 1;
     const statusPort = isFront ? front : port + STATUS_OFFSET;
@@ -60,7 +62,7 @@ function layOut(config: Config, stores: number): readonly PlannedProcess[] {
       words: [role, ...listen, ...socket, ...place, ...common, ...words],
     };
   };
-  const several = (role: PlaygroundRole, count: number, words: readonly string[] = []): readonly PlannedProcess[] =>
+  const several = (role: SeparateRole, count: number, words: readonly string[] = []): readonly PlannedProcess[] =>
     Array.from({ length: count }, (_, i) =>
       plan(role, i + 1, i === 0 ? directory : join(directory, nameOf(role, i + 1)), words),
     );

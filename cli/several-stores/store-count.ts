@@ -4,6 +4,7 @@
  */
 
 import { ConfigError, realEnv } from '../../base/index.ts';
+import { refuseNodeDirectory } from '../../tikv-lite/index.ts';
 import type { Config } from '../config.ts';
 
 const NAME = 'STORES';
@@ -41,6 +42,7 @@ export async function storesOf({ server }: Config): Promise<number> {
     return 1;
   }
   if (memory) throw new ConfigError('--memory requires a single store');
+  await refuseNodeDirectory(realEnv.disk, directory);
   if (init !== '') throw new ConfigError('--init requires a single store: run the script with `shoal shell` instead');
   if (server['sql-port'] === 0) throw new ConfigError('--sql-port 0: several stores need fixed ports');
   return count;

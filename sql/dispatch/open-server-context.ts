@@ -60,6 +60,8 @@ export interface SessionLayerOptions {
   readonly storageClock?: Env['clock'] | undefined;
   /** Other gateways share the storage, so schema changes must be coordinated with them. The default is false. */
   readonly isShared?: boolean | undefined;
+  /** The host under which the cluster lists this gateway. The default is `bind_address`. */
+  readonly advertisedHost?: string | undefined;
   /** Shoal's own version, with which the version string ends. */
   readonly version: string;
   /** Changes the MySQL version that the database announces. */
@@ -109,8 +111,11 @@ export interface SessionLayerOptions {
 }
 
 /** Returns the host:port on which clients connect. */
-export function addressOf({ variables }: Pick<SessionLayerOptions, 'variables'>): string {
-  return `${variables['bind_address'] ?? 'localhost'}:${variables['port'] ?? 0}`;
+export function addressOf({
+  variables,
+  advertisedHost,
+}: Pick<SessionLayerOptions, 'variables' | 'advertisedHost'>): string {
+  return `${advertisedHost ?? variables['bind_address'] ?? 'localhost'}:${variables['port'] ?? 0}`;
 }
 
 /** Creates the context, which loads the accounts and persisted variables. */

@@ -24,3 +24,15 @@ export async function refuseForeignDirectory(disk: Disk, directory: string): Pro
   if (owner === undefined) return;
   throw new StoreError('mismatch', `${directory} holds the data of ${owner}: choose a directory that is new or empty`);
 }
+
+/** The file that marks the data directory of a node of a cluster. */
+export const NODE_FILE = 'NODE';
+
+/** Rejects with StoreError 'mismatch' for the directory of a node, which would become a second cluster if it ran alone. */
+export async function refuseNodeDirectory(disk: Disk, directory: string): Promise<void> {
+  if ((await disk.readFile(`${directory}/${NODE_FILE}`)) === undefined) return;
+  throw new StoreError(
+    'mismatch',
+    `${directory} belongs to a node of a cluster: run \`shoal start\` with --addr and the address in ${directory}/${NODE_FILE}`,
+  );
+}

@@ -21,7 +21,7 @@ import { type ClaimedDirectory, claimDirectory, firstRegionAlone } from '../raft
 import { DEFAULT_SPLIT_LIMITS, type SplitLimits } from '../raftstore/split-checker.ts';
 import { damagedStore } from '../raftstore/store-error.ts';
 import { noTransport } from '../raftstore/transport.ts';
-import { refuseForeignDirectory } from './foreign-directory.ts';
+import { refuseForeignDirectory, refuseNodeDirectory } from './foreign-directory.ts';
 import { isJoining } from './join-cluster.ts';
 import { takeReplacement } from './replacement.ts';
 import { descriptorOf, openStoreNode, type StoreNode, type StoreNodeOptions } from './store-node.ts';
@@ -71,6 +71,7 @@ async function finishUpgrade({ features }: StoreNode, pd: PdClient, logger: Logg
 export async function openLoneStore(env: Env, options: LoneStoreOptions): Promise<LoneStore> {
   const { directory, pdDirectory } = options;
   await refuseForeignDirectory(env.disk, directory);
+  await refuseNodeDirectory(env.disk, directory);
   await takeReplacement(env.disk, directory, pdDirectory);
   const claimed = await claimDirectory(env, options);
   try {

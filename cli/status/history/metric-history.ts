@@ -43,8 +43,8 @@ export type GaugeName = keyof typeof GAUGES | keyof typeof FAULTS;
 export interface Sample extends Readonly<Partial<Record<GaugeName, number>>> {
   readonly atMs: number;
   readonly intervalMs: number;
-  readonly cpuCores: number;
-  readonly memoryBytes: number;
+  readonly cpuCores?: number;
+  readonly memoryBytes?: number;
   /** The number of queries in each bucket of `shoal_sql_query_seconds`. */
   readonly queries?: readonly number[] | undefined;
   readonly errors?: number | undefined;
@@ -99,6 +99,7 @@ function labelledValues(value: MetricValue | undefined): ReadonlyMap<string | nu
 
 export class MetricHistory {
   readonly #env: Pick<Env, 'clock' | 'timers'>;
+  readonly #sharesProcess: boolean;
   readonly #task: PeriodicTask;
   readonly #samples: Sample[] = [];
   #metrics: Metrics | undefined;
@@ -107,7 +108,9 @@ export class MetricHistory {
   #latest: Counters;
   #previous: Counters;
 
-  constructor(env: Pick<Env, 'clock' | 'timers'>) {
+  /** With `sharesProcess`, CPU and memory are left out, because another role of the process records them. */
+  constructor(env: Pick<Env, 'clock' | 'timers'>, { sharesProcess = false } = {}) {
+    this.#sharesProcess = sharesProcess;
     this.#env = env;
     this.#latest = { monotonicMs: env.clock.monotonicMs(), cpuMs: cpuMs() };
     this.#previous = this.#latest;
@@ -189,8 +192,10 @@ export class MetricHistory {
     return {
       atMs,
       intervalMs,
-      cpuCores: rounded((to.cpuMs - from.cpuMs) / intervalMs),
-      memoryBytes: process.memoryUsage.rss(),
+      ...(!this.#sharesProcess && {
+        cpuCores: rounded((to.cpuMs - from.cpuMs) / intervalMs),
+        memoryBytes: process.memoryUsage.rss(),
+      }),
       queries: to.queries?.map((count, at) => count - (from.queries?.[at] ?? 0)),
       errors: increase(from.errors, to.errors),
       elections: increase(from.elections, to.elections),

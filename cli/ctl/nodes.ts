@@ -1,0 +1,68 @@
+/** `shoal ctl node remove`: removes the store, the PD member and the binlog node at one address. It can be repeated. */
+
+import { ConfigError } from '../../base/index.ts';
+import { binlogpb, callOnce, type GrpcChannelOptions, type pdpb, rpcErrorOf } from '../../base/rpc/index.ts';
+import { binlogAddresses } from '../../binlog/remote/index.ts';
+import { addressOfMember, type GrpcPdClient, membersAt, removeMember } from '../../pd/rpc/index.ts';
+import type { Storage } from '../../tikv-lite/index.ts';
+import { removeBinlogNode } from '../roles/binlog-members.ts';
+
+const TIMEOUT_MS = 3000;
+
+interface Links extends Pick<GrpcChannelOptions, 'clock' | 'security'> {
+  readonly pd: GrpcPdClient;
+  readonly storage: Storage;
+}
+
+async function requireQuorum(links: Links, remaining: readonly pdpb.Member[]): Promise<void> {
+  const voters = remaining.filter(({ clientUrls }) => clientUrls.length > 0);
+  const results = await Promise.allSettled(voters.map((one) => membersAt(addressOfMember(one), links, TIMEOUT_MS)));
+  const up = results.filter((one, at) => one.status === 'fulfilled' && one.value.memberId === voters[at]?.memberId);
+  if (2 * up.length > voters.length) return;
+  throw new ConfigError(
+    `PD would lose its quorum: ${up.length} of the ${voters.length} other members respond. Start or remove those that are down first`,
+  );
+}
+
+async function requireOtherBinlog(links: Links, removed: string): Promise<void> {
+  const addresses = await binlogAddresses(links.storage);
+  const results = await Promise.allSettled(
+    addresses.map((address) =>
+      callOnce({ ...links, address }, binlogpb.BinaryLogDefinition, (log) =>
+        log.files({ log: '' }, { timeoutMs: TIMEOUT_MS }),
+      ),
+    ),
+  );
+  const serving = addresses.filter((_, at) => results[at]?.status === 'fulfilled');
+  if (serving.length === 1 && serving[0] === removed)
+    throw new ConfigError(`only ${removed} serves the binlog; wait until another node has caught up with it`);
+}
+
+/** Returns what became of each role. Rejects with ConfigError or PdError, before any change, if the node is needed. */
+export async function removeNode(links: Links, address: string): Promise<Readonly<Record<string, string>>> {
+  const { pd, storage } = links;
+  const stores = (await pd.getAllStores({ includeTombstones: true })).filter((one) => one.address === address);
+  const { members } = await pd.members();
+  const member = members.find((one) => addressOfMember(one) === address);
+  if (member !== undefined)
+    await requireQuorum(
+      links,
+      members.filter((one) => one !== member),
+    );
+  await requireOtherBinlog(links, address);
+  const store = stores.find(({ state }) => state !== 'tombstone');
+  if (store !== undefined) await pd.ask({ kind: 'remove-store', storeId: store.storeId });
+  if (member !== undefined) {
+    await removeMember(pd.leaderAddress, links, member.memberId).catch((error: unknown) => {
+      throw new ConfigError(`failed to remove the PD member (${rpcErrorOf(error).message}); run the command again`);
+    });
+  }
+  const hadBinlog = await removeBinlogNode(pd, storage, address);
+  if (stores.length === 0 && member === undefined && !hadBinlog)
+    throw new ConfigError(`no node has the address ${address}; \`shoal ctl stores\` lists them`);
+  return {
+    store: store === undefined ? 'none' : `store ${store.storeId} is being emptied`,
+    pdMember: member === undefined ? 'none' : 'removed',
+    binlogNode: hadBinlog ? 'removed' : 'none',
+  };
+}

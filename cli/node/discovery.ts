@@ -1,0 +1,128 @@
+/**
+ * Cluster discovery: finds the cluster of a starting node, or establishes that the node may create one. It changes
+ * nothing. An obstacle that may pass, such as an unreachable address, is logged and waited for.
+ */
+
+import { ConfigError, pause, recoverWith } from '../../base/index.ts';
+import { callOnce, type GrpcServer, MAX_RECONNECT_MS, nodepb, RpcError } from '../../base/rpc/index.ts';
+import { addressOfMember, membersAt } from '../../pd/rpc/index.ts';
+import type { RoleServer } from '../roles/role-server.ts';
+import { checkAddress, identityAt, PROBE_TIMEOUT_MS } from './admission.ts';
+import type { StartPlan } from './node-directory.ts';
+
+const RETRY_MS = 500;
+const LOG_INTERVAL_MS = 10_000;
+/** A running cluster reconnects to a lost member within this time. */
+const LISTEN_MS = MAX_RECONNECT_MS + 1000;
+/** A restart does not wait longer for the addresses in `--join`, which may be gone. */
+const CHECK_TIMEOUT_MS = 1000;
+
+function otherCluster(address: string, theirs: bigint, own: bigint): ConfigError {
+  return new ConfigError(
+    `--join ${address} belongs to cluster ${theirs}, but the data directory to cluster ${own}. Correct --join, or use an empty --data-dir`,
+  );
+}
+
+export class Discovery {
+  readonly #grpc: GrpcServer;
+  readonly #links: RoleServer['links'];
+  readonly #self: nodepb.AdmitRequest;
+  #waitsFor = '';
+
+  /** `token` is unique to this process. */
+  constructor({ grpc, links, reachedAt }: Pick<RoleServer, 'grpc' | 'links' | 'reachedAt'>, token: string) {
+    this.#grpc = grpc;
+    this.#links = links;
+    this.#self = { address: reachedAt, token };
+    grpc.add(nodepb.NodeDefinition, { identify: () => ({ token, waitsFor: this.#waitsFor }) });
+  }
+
+  /** Returns the plan to follow, which for 'join' has the cluster and its PD members. Rejects with ConfigError. */
+  async confirm(given: StartPlan): Promise<StartPlan> {
+    if (given.kind === 'resume') return given;
+    await this.#retry(() => checkAddress('this machine', this.#self, this.#links));
+    if (given.clusterId === undefined) this.#waitsFor = given.peers[0] ?? '';
+    const plan = given.kind === 'join' ? await this.#retry(() => this.#find(given)) : given;
+    this.#waitsFor = '';
+    if (plan.kind === 'create') await this.#refuseIfExpected();
+    return plan;
+  }
+
+  /** Rejects with ConfigError if one of the addresses responds for another cluster. */
+  async refuseOtherClusters(addresses: readonly string[], clusterId: bigint): Promise<void> {
+    const checks = addresses.map(async (address) => {
+      const response = await membersAt(address, this.#links, CHECK_TIMEOUT_MS).catch(recoverWith(() => undefined));
+      const theirs = response?.header?.clusterId ?? 0n;
+      if (theirs !== 0n && theirs !== clusterId) throw otherCluster(address, theirs, clusterId);
+    });
+    await Promise.all(checks);
+  }
+
+  async #retry<T>(attempt: () => Promise<T>): Promise<T> {
+    const { clock, timers, logger } = this.#links;
+    for (let logAtMs = 0; ; await pause(timers, RETRY_MS)) {
+      try {
+        return await attempt();
+      } catch (error) {
+        if (!(error instanceof RpcError)) throw error;
+        if (clock.monotonicMs() < logAtMs) continue;
+        logAtMs = clock.monotonicMs() + LOG_INTERVAL_MS;
+        logger.warn(`this node cannot start yet and will retry: ${error.message}`);
+      }
+    }
+  }
+
+  async #find({ peers, clusterId }: StartPlan): Promise<StartPlan> {
+    const others = peers.filter((peer) => peer !== this.#self.address);
+    const results = await Promise.allSettled(others.map((peer) => this.#askToJoin(peer, clusterId)));
+    const failures = results.flatMap((result, at) => {
+      if (result.status === 'fulfilled') return [];
+      if (!(result.reason instanceof RpcError)) throw result.reason;
+      return [`cannot join through ${others[at]}: ${result.reason.message}`];
+    });
+    const [found, ...more] = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
+    if (more.some((plan) => plan.clusterId !== found?.clusterId))
+      throw new ConfigError(`--join ${peers.join(',')}: these addresses belong to different clusters`);
+    if (found !== undefined) return found;
+    if (await this.#mayCreate(others)) return { kind: 'create', clusterId: undefined, peers: [] };
+    throw new RpcError('unavailable', failures.join('; '));
+  }
+
+  /** The first node in a shared list creates the cluster, once all others confirm that they are empty and wait for it. */
+  async #mayCreate(others: readonly string[]): Promise<boolean> {
+    const { address } = this.#self;
+    if (this.#waitsFor !== address) return false;
+    const identities = others.map((peer) => identityAt(peer, this.#links).catch(recoverWith(() => undefined)));
+    return (await Promise.all(identities)).every((identity) => identity?.waitsFor === address);
+  }
+
+  async #askToJoin(peer: string, own: bigint | undefined): Promise<StartPlan> {
+    try {
+      const { header, members, leader } = await membersAt(peer, this.#links, PROBE_TIMEOUT_MS);
+      const clusterId = header?.clusterId ?? 0n;
+      if (clusterId === 0n || leader === undefined) throw new RpcError('unavailable', 'its cluster has no PD leader');
+      if (own !== undefined && own !== clusterId) throw otherCluster(peer, clusterId, own);
+      // Calling the leader at its advertised address tests that direction too.
+      const address = (leader.clientUrls[0] ?? addressOfMember(leader)).replace(/^https?:\/\//, '');
+      await callOnce({ ...this.#links, address, expects: { clusterId } }, nodepb.AdmissionDefinition, (pd) =>
+        pd.admit(this.#self, { timeoutMs: 2 * PROBE_TIMEOUT_MS }),
+      );
+      return { kind: 'join', clusterId, peers: [...new Set([address, ...members.map(addressOfMember)])] };
+    } catch (error) {
+      if (!(error instanceof RpcError) || error.code !== 'unimplemented') throw error;
+      throw new ConfigError(
+        `--join ${peer}: this is not a node or a PD member that accepts nodes. A cluster of an earlier release must be upgraded first, and TiKV works only with separate roles`,
+      );
+    }
+  }
+
+  /** Detects a first node that has lost its directory, by the calls that the rest of its cluster keeps making. */
+  async #refuseIfExpected(): Promise<void> {
+    await pause(this.#links.timers, LISTEN_MS);
+    const caller = this.#grpc.guard?.expectedBy;
+    if (caller === undefined) return;
+    throw new ConfigError(
+      `the data directory is empty, but a running cluster (${caller}) expects one of its nodes at ${this.#self.address}. Correct --data-dir, or replace the lost node by adding --join with the address of another node`,
+    );
+  }
+}

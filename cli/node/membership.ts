@@ -1,0 +1,219 @@
+/**
+ * Keeps a node's optional roles, the PD member and the binlog node, in line with PD's list of members. The node starts
+ * them when PD has a vacancy, and stops them when its member was removed. The PD leader decides between candidates.
+ */
+
+import { type Metrics, Opened, PeriodicTask, type StoreId } from '../../base/index.ts';
+import { binlogpb, etcdserverpb, nodepb, pdmemberpb, pdpb, RpcError } from '../../base/rpc/index.ts';
+import {
+  addMember,
+  addressOfMember,
+  type Member,
+  newMemberId,
+  type ReplicatedPd,
+  removeMember,
+} from '../../pd/rpc/index.ts';
+import { announceBinlog, type BinlogPlace, openBinlogPart } from '../roles/binlog.ts';
+import { removeBinlogNode } from '../roles/binlog-members.ts';
+import { openPdPart, type PdPart, type PdPlace, untilLeadingAlone } from '../roles/pd.ts';
+import type { RoleServer } from '../roles/role-server.ts';
+import type { StatusSource } from '../status/status-server.ts';
+import { writeRecord } from './node-directory.ts';
+
+const INTERVAL_MS = 5000;
+const SERVICES = [
+  etcdserverpb.ClusterDefinition,
+  etcdserverpb.MaintenanceDefinition,
+  etcdserverpb.KVDefinition,
+  pdmemberpb.ReplicationDefinition,
+  nodepb.AdmissionDefinition,
+  binlogpb.BinaryLogDefinition,
+] as const;
+
+export interface MembershipPlace extends BinlogPlace {
+  readonly storeId: StoreId;
+  /** The node's address in its previous run. */
+  readonly formerAddress: string | undefined;
+}
+
+export class Membership {
+  /** Resolves with a reason once the node has been removed and holds no more replicas. */
+  readonly removed: Promise<string>;
+  readonly #server: RoleServer;
+  readonly #directory: string;
+  readonly #self: Pick<Member, 'name' | 'address'>;
+  readonly #ofPd = new Opened();
+  readonly #ofBinlog = new Opened();
+  #pd: PdPart | undefined;
+  #binlog: StatusSource | undefined;
+  #metrics: Metrics | undefined;
+  #rounds: PeriodicTask | undefined;
+  /** The leader's latest list of members. */
+  #group: pdpb.GetMembersResponse | undefined;
+  /** The addresses under which a binlog node of this node may still be registered although it does not run. */
+  readonly #staleAddresses = new Set<string>();
+  #reportRemoval: (reason: string) => void = () => undefined;
+
+  constructor(server: RoleServer) {
+    this.#server = server;
+    this.#directory = `${server.process.config.server['data-dir']}/pd`;
+    this.#self = { name: server.reachedAt.replaceAll(/[^A-Za-z0-9.]+/g, '-'), address: server.reachedAt };
+    this.removed = new Promise((resolve) => {
+      this.#reportRemoval = resolve;
+    });
+    this.#reserveServices();
+  }
+
+  get member(): ReplicatedPd | undefined {
+    return this.#pd?.member;
+  }
+
+  get driver(): ReplicatedPd['driver'] {
+    return this.#pd?.member.driver;
+  }
+
+  get members(): ReplicatedPd['members'] {
+    return this.#pd?.member.members ?? [];
+  }
+
+  status(): Readonly<Record<string, unknown>> {
+    return { ...this.#pd?.source.status(), ...this.#binlog?.status() };
+  }
+
+  /** Adds the metrics of the roles to `metrics`, for as long as they run. */
+  exportTo(metrics: Metrics): void {
+    this.#metrics = metrics;
+    for (const role of [this.#pd?.source, this.#binlog]) if (role !== undefined) metrics.include(role.metrics);
+  }
+
+  /** Opens the member that the directory holds, or else the first member of a cluster. */
+  async openMember(): Promise<void> {
+    const { env } = this.#server.process;
+    const members = [{ ...this.#self, memberId: newMemberId(env.random) }];
+    await untilLeadingAlone(env, await this.#openPd({ kind: 'group', members }));
+  }
+
+  /** Resolves after the first round. Rejects if the binlog of an existing member cannot be opened. */
+  async start(place: MembershipPlace): Promise<void> {
+    const { timers, logger } = this.#server.links;
+    this.#staleAddresses.add(this.#self.address).add(place.formerAddress ?? this.#self.address);
+    await this.#openBinlog(place);
+    this.#rounds = new PeriodicTask({
+      timers,
+      intervalMs: INTERVAL_MS,
+      round: () => this.#reconcile(place),
+      failed: (error) => logger.warn({ err: error }, "failed to update this node's PD membership; will retry"),
+    });
+    this.#rounds.startNow();
+    await this.#rounds.untilIdle();
+  }
+
+  /** Stops everything that needs the cluster to close. */
+  async stop(): Promise<void> {
+    this.#rounds?.close();
+    await this.#rounds?.untilIdle();
+    await this.#ofBinlog.close();
+  }
+
+  close(): Promise<void> {
+    this.#rounds?.close();
+    return this.#ofPd.close();
+  }
+
+  /** A node without a member still names the members, so that its address works in `--join` and `--pd`. */
+  #reserveServices(): void {
+    const { grpc } = this.#server;
+    for (const service of SERVICES) grpc.reserve(service);
+    grpc.reserve(pdpb.PDDefinition, {
+      getMembers: () => {
+        // Clients take the sender of a list with one member for that member.
+        if (this.#group === undefined || this.#group.members.length < 2)
+          throw new RpcError('unavailable', 'that node is still starting');
+        return { ...this.#group, memberId: 0n };
+      },
+    });
+  }
+
+  async #reconcile(place: MembershipPlace): Promise<void> {
+    const { pd, storage, storeId, directory } = place;
+    const { address } = this.#self;
+    this.#group = await pd.members();
+    const { members } = this.#group;
+    const ownId = this.member?.self.memberId;
+    if (ownId !== undefined && !members.some(({ memberId }) => Number(memberId) === ownId)) await this.#leave();
+    const state = (await pd.getStore(storeId))?.state;
+    if (this.#pd === undefined && state === 'up') await this.#fillVacancy(pd.leaderAddress, members);
+    await this.#openBinlog(place);
+    if (this.#binlog !== undefined) this.#staleAddresses.delete(address);
+    for (const stale of this.#staleAddresses) await removeBinlogNode(pd, storage, stale);
+    this.#staleAddresses.clear();
+    if (state === 'tombstone' && this.#pd === undefined) this.#reportRemoval('its replicas have moved to other nodes');
+    const peers = members.map(addressOfMember);
+    await writeRecord(this.#server.process.env.disk, directory, { address, clusterId: String(pd.clusterId), peers });
+  }
+
+  async #fillVacancy(leader: string, members: readonly pdpb.Member[]): Promise<void> {
+    const { links, process } = this.#server;
+    const wanted = process.config.node['pd-members'];
+    // A member at this address has lost its votes and its log, so it must not return under its id.
+    const lost = members.find((member) => addressOfMember(member) === this.#self.address);
+    if (lost !== undefined) await removeMember(leader, links, lost.memberId);
+    else if (members.length >= wanted) return;
+    await this.#discardMember();
+    const added = await addMember(leader, { ...links, ...this.#self }, wanted);
+    if (added !== undefined) await this.#openPd({ kind: 'join', join: async () => added });
+  }
+
+  async #leave(): Promise<void> {
+    this.#server.links.logger.warn("this node's PD member was removed; stopping it and the binlog node");
+    this.#reserveServices();
+    this.#staleAddresses.add(this.#self.address);
+    await this.#ofBinlog.close();
+    this.#binlog = undefined;
+    await this.#ofPd.close();
+    this.#pd = undefined;
+    await this.#discardMember();
+  }
+
+  /** Renames the folder first, because a partly deleted member would be refused as damaged. */
+  async #discardMember(): Promise<void> {
+    const { disk } = this.#server.process.env;
+    const discarded = `${this.#directory}.removed`;
+    await disk.remove(discarded);
+    await disk.makeDirectory(this.#directory);
+    await disk.rename(this.#directory, discarded);
+    await disk.remove(discarded);
+  }
+
+  async #openPd(beginning: PdPlace['beginning']): Promise<ReplicatedPd> {
+    const { name, address } = this.#self;
+    try {
+      this.#pd = await openPdPart(this.#server, { name, directory: this.#directory, beginning }, this.#ofPd);
+    } catch (error) {
+      await this.#ofPd.close();
+      throw error;
+    }
+    this.#pd.member.reachableAt(address);
+    this.#export(this.#pd.source, this.#ofPd);
+    return this.#pd.member;
+  }
+
+  async #openBinlog(place: BinlogPlace): Promise<void> {
+    const server = this.#server;
+    if (this.#pd === undefined || this.#binlog !== undefined || server.process.config.binlog.mode === 'off') return;
+    try {
+      const node = await openBinlogPart(server, place, this.#ofBinlog);
+      this.#binlog = await announceBinlog(server, node, place, this.#ofBinlog);
+    } catch (error) {
+      server.grpc.reserve(binlogpb.BinaryLogDefinition);
+      await this.#ofBinlog.close();
+      throw error;
+    }
+    this.#export(this.#binlog, this.#ofBinlog);
+  }
+
+  #export({ metrics }: StatusSource, opened: Opened): void {
+    this.#metrics?.include(metrics);
+    opened.add(metrics, (it) => this.#metrics?.exclude(it));
+  }
+}

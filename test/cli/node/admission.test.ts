@@ -1,0 +1,28 @@
+/** Tests the PD leader's check of a joining node. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { BASELINE_FEATURE_VERSION, featuresAt, NEWEST_FEATURE_VERSION, realEnv } from '../../../base/index.ts';
+import { callOnce, GrpcServer, nodepb } from '../../../base/rpc/index.ts';
+import { addAdmissionService } from '../../../cli/node/admission.ts';
+import type { PlacementDriver } from '../../../pd/index.ts';
+
+test('a node is admitted only at its own address, after the upgrade, and not to TiKV', async (context) => {
+  const stores: object[] = [{ state: 'up' }];
+  const driver = { isBootstrapped: true, getAllStores: () => stores, features: featuresAt(BASELINE_FEATURE_VERSION) };
+  const server = new GrpcServer();
+  context.after(() => server.close());
+  server.add(nodepb.NodeDefinition, { identify: () => ({ token: 'right', waitsFor: '' }) });
+  addAdmissionService(server, { driver: driver as unknown as PlacementDriver }, realEnv);
+  const address = `127.0.0.1:${(await server.listen({ host: '127.0.0.1', port: 0 })).port}`;
+  const admit = (token: string): Promise<unknown> =>
+    callOnce({ ...realEnv, address }, nodepb.AdmissionDefinition, (pd) =>
+      pd.admit({ address, token }, { timeoutMs: 10_000 }),
+    );
+  await assert.rejects(admit('right'), /not finished its upgrade/);
+  driver.features = featuresAt(NEWEST_FEATURE_VERSION);
+  await admit('right');
+  await assert.rejects(admit('wrong'), /another node responds there/);
+  stores[0] = { state: 'up', tikvBuild: 'abc' };
+  await assert.rejects(admit('right'), { code: 'unimplemented' });
+});

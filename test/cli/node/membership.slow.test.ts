@@ -1,0 +1,64 @@
+/** Tests replacing, removing and recovering real nodes. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { eventually } from '../../upgrade/followers.ts';
+import { openSites, type Site, untilReplicated } from './node-sites.ts';
+
+async function startThree(sites: readonly [Site, Site, Site]): Promise<void> {
+  const list = sites.map(({ address }) => address).join();
+  await Promise.all(sites.map((site) => site.node('--join', list).ready()));
+  await sites[0].column('CREATE DATABASE d');
+  await sites[0].column('CREATE TABLE d.t (id INT PRIMARY KEY) SELECT 1 AS id');
+  await untilReplicated(sites);
+}
+
+function instances(site: Site, type: string): Promise<readonly unknown[]> {
+  return site.column(`SELECT instance FROM information_schema.cluster_info WHERE type = '${type}' ORDER BY 1`);
+}
+
+test('a wiped node takes its own place, and a fourth node takes over the roles of a removed one', async (context) => {
+  const [a, b, c, d, gateway] = await openSites(context);
+  await startThree([a, b, c]);
+  await a.wipe();
+  await a.node().fails(/a running cluster .* expects one of its nodes/);
+  await a.node('--join', [a, b, c].map(({ address }) => address).join()).ready();
+  await untilReplicated([a, b, c]);
+
+  await a.ctl('node', 'remove', b.address).fails(/Add a store first/);
+  await d.node('--join', b.address).ready();
+  await gateway.role('sql', ['--pd', d.address, '--sql-port', `${gateway.sqlPort}`]).ready();
+  assert.deepEqual(await instances(gateway, 'pd'), [a.address, b.address, c.address].sort());
+  await d.ctl('node', 'remove', b.address).succeeds();
+  await b.runs[0]?.fails(/removed from the cluster/);
+  await untilReplicated([a, c, d]);
+  assert.deepEqual(await instances(gateway, 'binlog'), [a.address, c.address, d.address].sort());
+  assert.ok(!(await a.ctl('safe-points').succeeds()).includes(b.address));
+  await b.node().fails(/permanently removed/);
+  await gateway.end('SIGTERM');
+
+  assert.deepEqual(await Promise.all([a, c, d].map((site) => site.end('SIGTERM'))), [0, 0, 0]);
+  await Promise.all([a.node().ready(), d.node('--join', b.address).ready()]);
+  assert.deepEqual(await d.column('SELECT id FROM d.t'), [1]);
+});
+
+test('the survivor of a lost majority is recovered with the separate roles, and runs as a node again', async (context) => {
+  const [a, b, c, pd] = await openSites(context);
+  await startThree([a, b, c]);
+  await Promise.all([a.wipe(), b.wipe(), c.end()]);
+  await Promise.all([
+    c.role('store', ['--addr', c.address, '--pd', pd.address]).ready(),
+    pd.role('pd', ['--data-dir', `${c.directory}/pd`, '--addr', pd.address, '--recover-from', c.address]).ready(),
+  ]);
+  await eventually(async () =>
+    assert.match(await (await pd.get('/status')).text(), /"regionsWithoutMajority":\s*\[\s*\d/),
+  );
+  await pd.ctl('recover', '--yes').succeeds();
+  await c.end('SIGTERM');
+  await pd.end('SIGTERM');
+  await c.node().ready();
+  await c.ctl('node', 'remove', a.address).succeeds();
+  await b.node('--join', c.address).ready();
+  await b.column('INSERT INTO d.t VALUES (2)');
+  assert.deepEqual(await c.column('SELECT id FROM d.t'), [1, 2]);
+});
