@@ -32,6 +32,7 @@ export { CATCH_UP_SHARE, SAVE_AHEAD_MS, TimestampState } from './cluster/tso.ts'
 export { type ClusterHealth, idsText, PD_CONDITIONS, quorumProblem } from './health/cluster-problems.ts';
 export { type Health, healthOf, type Problem, problem } from './health/conditions.ts';
 export { REGION_FAULTS, type RegionFault } from './health/region-faults.ts';
+export { ACTIVITY_LIMITS, type CommitLink, type StoreActivity, type StoreCpu } from './protocol/activity.ts';
 export { LOAD_KEYS, loadOfRead, loadOfWrite } from './protocol/load.ts';
 export {
   type Flow,

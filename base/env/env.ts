@@ -42,10 +42,20 @@ export interface Host {
   readonly processors: number;
   /** The number of cores of the machine. The default is `processors`. */
   readonly machineProcessors?: number;
+  /** Absent where running code takes no time. */
+  cpuTimes?(): CpuTimes;
   /** The environment variables of the process. */
   readonly variables: Readonly<Record<string, string | undefined>>;
   /** Returns a hexadecimal id that is equal for processes that can see each other's process ids. */
   processSpaceId?(): string;
+}
+
+/** Running totals. Only differences are meaningful. */
+export interface CpuTimes {
+  /** The time for which the event loop has run on a core. Waiting for a core does not count. */
+  readonly loopMs: number;
+  /** The idle time of all cores of the machine together. */
+  readonly idleMs: number;
 }
 
 export interface Clock {

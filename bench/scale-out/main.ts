@@ -5,7 +5,7 @@
  * Measures how a cluster spreads its load by itself. One cluster (a PD, a gateway and the stores) is loaded once and then
  * grows under the workload, which is go-tpc's TPC-C or a sysbench script. At each size, the workload runs while PD splits
  * and moves regions, and the CPU time of every process is measured afterwards. `--split-load` sets PD's
- * `hot-region-split-load`, for a machine that is too slow to reach the default.
+ * `hot-region-split-load`, and has PD spread the load regardless of CPU time, for a machine with too few cores.
  */
 
 import { parseArgs } from 'node:util';
@@ -68,6 +68,7 @@ async function setSplitLoad({ host, port }: Target, load: number): Promise<void>
   const connection = await createConnection({ host, port, user: 'root' });
   try {
     await connection.query(`SET CONFIG pd hot-region-split-load = ${load}`);
+    await connection.query('SET CONFIG pd hot-region-store-cpu = 0');
   } finally {
     await connection.end();
   }

@@ -35,6 +35,9 @@ export interface HotRegion {
   readonly write: Heat;
   /** The keys of the last report at which the region could be split. See `RegionFlow`. */
   readonly loadKeys: readonly Key[];
+  readonly spanningWrites: number;
+  /** The rates of the last report alone. */
+  readonly latest: Rates;
   /**
    * The change of the region since its leader's last report. The next report then covers only a part of its interval,
    * and its rates are ignored.
@@ -163,6 +166,8 @@ export class HotRegions {
     const next: HotRegion = {
       ...place,
       loadKeys: flow.loadKeys?.slice(0, LOAD_KEYS) ?? [],
+      spanningWrites: flow.spanningWrites ?? 0,
+      latest: rates,
       change: undefined,
       isEstimated: false,
       noise: Math.round(noise + ((difference - noise) * share) / 2),

@@ -4,6 +4,7 @@
  */
 
 import type { Key, PeerId, RegionId, StoreId, Ts } from '../../base/index.ts';
+import type { StoreActivity } from './activity.ts';
 import type { PeerDescriptor, Region, RegionEpoch } from './meta.ts';
 import type { StoreTrouble } from './store-trouble.ts';
 
@@ -63,6 +64,8 @@ export interface RegionFlow extends Flow {
    * busiest regions, and only if a split would divide the load.
    */
   readonly loadKeys?: readonly Key[];
+  /** The fraction of the writes that have keys on both sides of the middle one of `loadKeys`. The default is 0. */
+  readonly spanningWrites?: number;
 }
 
 /** The traffic of the regions that a store leads, since its previous heartbeat. */
@@ -89,6 +92,8 @@ export interface StoreHeartbeat {
   readonly slowScore?: number;
   /** Absent if the store does not measure its traffic. */
   readonly flow?: StoreFlow | undefined;
+  /** Absent if the store runs an earlier release. */
+  readonly activity?: StoreActivity | undefined;
   /** Absent if the store has none. */
   readonly troubles?: readonly StoreTrouble[] | undefined;
   /** The median duration of the store's recent Raft log syncs. Absent if it has measured none. */

@@ -44,3 +44,8 @@ export const MIN_FREE_DISK_BYTES = 16 << 20;
 export const EVACUATE_AGAIN_MS = 3000;
 /** The ticks for which an unfit member does not campaign, so that another one wins. */
 export const UNFIT_ELECTION_TICKS = 2 * ELECTION_TICKS;
+
+/** A member leads for at least this long before it hands over to the node with the clients. */
+export const MIN_LEADING_MS = 30_000;
+/** The pause after such a handover has failed, because each attempt interrupts the timestamps. */
+export const FOLLOW_AGAIN_MS = 300_000;

@@ -26,7 +26,7 @@ import { PlacementDriver } from '../server/placement-driver.ts';
 import { newClusterState } from '../state/durable-state.ts';
 import { RegionFile } from '../state/region-file.ts';
 import { LeaderOracle, SharedState } from './leading.ts';
-import { MAX_MEMBERS } from './limits.ts';
+import { FOLLOW_AGAIN_MS, MAX_MEMBERS, MIN_LEADING_MS } from './limits.ts';
 import { type Member, newMemberId } from './member.ts';
 import type { MemberReport } from './member-health.ts';
 import { type MemberInit, openMember, recordFeatureVersion } from './open-member.ts';
@@ -91,6 +91,10 @@ export class ReplicatedPd {
   #ending: Promise<void> = Promise.resolve();
   /** The current address of this member. */
   #address: string;
+  /** The earliest time at which this member hands over to the node with the clients. */
+  #followsFromMs = 0;
+  /** The target of such a handover, until it is seen to lead. */
+  #followed: number | undefined;
   #isClosed = false;
 
   private constructor(options: ReplicatedPdOptions, self: Member, replica: Replica, heardAt: Map<number, string>) {
@@ -264,6 +268,22 @@ export class ReplicatedPd {
     void this.#measureSpace();
   }
 
+  /** Hands over to the member on the node whose clients make most requests. A node's store has the same address. */
+  async #followClients(): Promise<void> {
+    const { env, logger } = this.#options;
+    const nowMs = env.clock.monotonicMs();
+    if (this.#replica.leaderId === this.#followed) [this.#followed, this.#followsFromMs] = [undefined, 0];
+    const home = this.driver?.admin.pdHome;
+    if (home === undefined || home === this.#address || nowMs < this.#followsFromMs) return;
+    const member = this.members.find(({ address, isLearner }) => address === home && !isLearner);
+    if (member === undefined || !this.#replica.activeMembers.includes(member.memberId)) return;
+    if (this.#replica.health.worseTroubleOf(member.memberId) !== undefined) return;
+    logger?.info({ to: member.name }, 'transferring the PD leadership to the node whose clients make most requests');
+    this.#followsFromMs = nowMs + FOLLOW_AGAIN_MS;
+    this.#followed = member.memberId;
+    await this.#replica.handOver(member.memberId);
+  }
+
   async #measureSpace(): Promise<void> {
     if (this.#isMeasuringSpace) return;
     this.#isMeasuringSpace = true;
@@ -313,6 +333,7 @@ export class ReplicatedPd {
       closed: () => file.close(),
     });
     this.#driver = driver;
+    this.#followsFromMs = Math.max(this.#followsFromMs, env.clock.monotonicMs() + MIN_LEADING_MS);
     // A single member has no leader changes that an operator needs to know of.
     logger?.[this.members.length > 1 ? 'warn' : 'info'](
       { name: this.self.name, term },
@@ -363,6 +384,7 @@ export class ReplicatedPd {
   async #mind(): Promise<void> {
     this.#look();
     await this.#recordFeatureVersion();
+    await this.#followClients();
     if (this.driver === undefined) return;
     const [learner] = this.#replica.readyLearners;
     if (learner !== undefined) await this.#replica.changeMember('AddNode', learner, {}).catch(reportIfBug);

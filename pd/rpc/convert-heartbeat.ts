@@ -24,6 +24,7 @@ import type {
   StoreHeartbeat,
 } from '../protocol/messages.ts';
 import { STORE_TROUBLES, type StoreTrouble } from '../protocol/store-trouble.ts';
+import { activityFromProto, activityToProto } from './convert-activity.ts';
 import { peerFromProto, peerToProto, regionFromProto, regionToProto } from './metapb.ts';
 
 const CHANGES: Readonly<Record<PeerChangeKind, eraftpb.ConfChangeType>> = {
@@ -106,6 +107,7 @@ export function storeHeartbeatToProto(heartbeat: StoreHeartbeat): pdpb.StoreStat
     isBusy: heartbeat.isBusy,
     slowScore: BigInt(Math.floor(heartbeat.slowScore ?? 1)),
     ...(heartbeat.flow === undefined ? {} : flowToProto(heartbeat.flow)),
+    activity: heartbeat.activity && activityToProto(heartbeat.activity),
     troubles: heartbeat.troubles?.map(troubleToProto) ?? [],
     syncMicros: BigInt(Math.ceil((heartbeat.syncMs ?? 0) * MICROS_PER_MS)),
     storesWithoutPd: heartbeat.storesWithoutPd?.map(BigInt) ?? [],
@@ -158,6 +160,7 @@ function flowToProto({ intervalMs, total, regions }: StoreFlow): FlowFields {
       writtenKeys: BigInt(flow.keysWritten),
       queryStats: queriesToProto(flow),
       loadKeys: flow.loadKeys?.map(keyToBytes) ?? [],
+      spanningWritesPercent: Math.round(100 * (flow.spanningWrites ?? 0)),
     })),
   };
 }
@@ -194,6 +197,7 @@ function flowFromProto(stats: pdpb.StoreStats): StoreFlow | undefined {
       keysWritten: Number(peer.writtenKeys),
       ...requestsFromProto(peer.queryStats),
       ...(peer.loadKeys.length === 0 ? {} : { loadKeys: peer.loadKeys.map(keyFromBytes) }),
+      ...(peer.spanningWritesPercent > 0 && { spanningWrites: peer.spanningWritesPercent / 100 }),
     })),
   };
 }
@@ -212,6 +216,7 @@ export function storeHeartbeatFromProto(stats: pdpb.StoreStats): StoreHeartbeat 
     isBusy: stats.isBusy,
     slowScore: Math.max(1, Number(stats.slowScore)),
     flow: flowFromProto(stats),
+    ...(stats.activity && { activity: activityFromProto(stats.activity) }),
     ...(stats.troubles.length > 0 && { troubles: troublesFromProto(stats.troubles) }),
     ...(stats.syncMicros > 0n && { syncMs: Number(stats.syncMicros) / MICROS_PER_MS }),
     ...(stats.storesWithoutPd.length > 0 && {

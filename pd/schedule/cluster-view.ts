@@ -3,10 +3,13 @@
 import type { PeerId, RegionId, StoreId } from '../../base/index.ts';
 import type { HotRegions } from '../cluster/hot-regions.ts';
 import type { RegionTree } from '../cluster/region-tree.ts';
+import type { StoreActivities } from '../cluster/store-activities.ts';
 import type { StoreHeartbeat } from '../protocol/messages.ts';
 import type { StoreDescriptor } from '../protocol/meta.ts';
+import type { LeaderHomes } from './affinity/leader-homes.ts';
 import type { ScheduleConfig } from './config.ts';
 import type { RuleBook } from './rules/rule-book.ts';
+import type { SplitTrials } from './split-trials.ts';
 import { conditionOf } from './store-condition.ts';
 
 export interface StoreView {
@@ -29,6 +32,9 @@ export interface ClusterView {
   /** All stores except tombstones. */
   readonly stores: ReadonlyMap<StoreId, StoreView>;
   readonly hot?: HotRegions | undefined;
+  readonly activities?: StoreActivities | undefined;
+  readonly homes?: LeaderHomes | undefined;
+  readonly trials?: SplitTrials | undefined;
   /** The store whose disk is so slow that its leaders are evicted. */
   readonly slowStore?: StoreId | undefined;
   /** The split time of recently split regions. */

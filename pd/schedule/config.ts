@@ -3,7 +3,13 @@
 import type { StoreId } from '../../base/index.ts';
 
 /** The schedulers. Unlike checkers, they move healthy regions. */
-export const SCHEDULERS = ['evict-leader', 'balance-leader', 'balance-region', 'balance-hot-region'] as const;
+export const SCHEDULERS = [
+  'evict-leader',
+  'balance-leader',
+  'balance-region',
+  'balance-hot-region',
+  'leader-affinity',
+] as const;
 export type SchedulerName = (typeof SCHEDULERS)[number];
 
 export interface ScheduleConfig {
@@ -31,6 +37,8 @@ export interface ScheduleConfig {
    * disables load-based splits.
    */
   readonly hotRegionSplitLoad: number;
+  /** A store is saturated if its event loop uses this percentage of a core. With 0, load is spread regardless of CPU. */
+  readonly hotRegionStoreCpu: number;
   /** The peers of a store are replaced after this long without a heartbeat. */
   readonly maxStoreDownMs: number;
   /** A store receives no new peers or leaders after this long without a heartbeat. */
@@ -72,6 +80,7 @@ export const DEFAULT_SCHEDULE: ScheduleConfig = {
   hotRegionScheduleLimit: 4,
   hotRegionCacheHits: 3,
   hotRegionSplitLoad: 1500,
+  hotRegionStoreCpu: 85,
   maxStoreDownMs: 30 * MINUTE_MS,
   storeDisconnectedMs: 20_000,
   maxMergeRegionBytes: 54 << 20,

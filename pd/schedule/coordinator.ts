@@ -7,7 +7,10 @@
 import type { KeyRange } from '../../base/index.ts';
 import { type Key, LruCache, MIN_KEY, type RegionId, type StoreId } from '../../base/index.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
-import type { RegionInstruction } from '../protocol/messages.ts';
+import { StoreActivities } from '../cluster/store-activities.ts';
+import type { RegionInstruction, StoreHeartbeat } from '../protocol/messages.ts';
+import { claimsOf } from './affinity/client-demand.ts';
+import { LeaderHomes } from './affinity/leader-homes.ts';
 import { checkDivergedReplicas } from './checkers/diverged-replica-checker.ts';
 import { checkJointState } from './checkers/joint-state-checker.ts';
 import { checkDroppedMerge, checkMerge, type RecentSplits } from './checkers/merge-checker.ts';
@@ -21,8 +24,10 @@ import { balanceHotRegion } from './schedulers/balance-hot-region.ts';
 import { balanceLeader } from './schedulers/balance-leader.ts';
 import { balanceRegion } from './schedulers/balance-region.ts';
 import { evictLeader } from './schedulers/evict-leader.ts';
+import { homeOfPd, leaderAffinity } from './schedulers/leader-affinity.ts';
 import { scatter } from './schedulers/scatter.ts';
 import { SlowStores } from './slow-stores.ts';
+import { SplitTrials } from './split-trials.ts';
 import { conditionOf } from './store-condition.ts';
 
 /** A scheduler may start this many operators per tick, or one per store if that is more. */
@@ -41,12 +46,15 @@ export interface ScheduleMemory {
   readonly splitRunMs: number;
   /** The time of the first tick. Earlier splits are not known. */
   readonly startedAtMs: number | undefined;
-  readonly slowStore: StoreId | undefined;
 }
 
 export class Coordinator {
   readonly operators = new OperatorController();
   readonly #schedulers = newSchedulers();
+  readonly #activities = new StoreActivities();
+  readonly #homes = new LeaderHomes();
+  readonly #trials = new SplitTrials();
+  #pdHome: string | undefined;
   readonly #slowStores = new SlowStores();
   #slowStore: StoreId | undefined;
   readonly #recentSplits = new LruCache<RegionId, number>(MAX_RECENT_SPLITS);
@@ -78,6 +86,21 @@ export class Coordinator {
     return instruction;
   }
 
+  storeHeard({ storeId, activity }: StoreHeartbeat, nowMs: number): void {
+    if (activity === undefined || !this.#activities.heard(storeId, activity, nowMs)) return;
+    this.#homes.claimed(storeId, claimsOf(this.#activities, storeId), nowMs);
+  }
+
+  /** The address of the node that should lead PD, as of the last tick. */
+  get pdHome(): string | undefined {
+    return this.#pdHome;
+  }
+
+  /** Keeps leader affinity from undoing at once what an administrator has asked for. */
+  placedByAdmin(regionId: RegionId, nowMs: number): void {
+    this.#homes.moved(regionId, 'admin', nowMs);
+  }
+
   /** The state that is needed to explain scheduling decisions. */
   get memory(): ScheduleMemory {
     return {
@@ -85,7 +108,6 @@ export class Coordinator {
       splits: this.#recentSplits.entries,
       splitRunMs: this.#splitRunMs,
       startedAtMs: this.#startedAtMs,
-      slowStore: this.#slowStore,
     };
   }
 
@@ -110,7 +132,7 @@ export class Coordinator {
   /** Runs the busy schedulers between ticks. Returns the instructions to send. */
   feed(seen: ClusterView): RegionInstruction[] {
     this.#isHungry = false;
-    const view = this.#withMemory(seen);
+    const view = this.withMemory(seen);
     if (!hasEnoughHeartbeats(view)) return [];
     const heldBack = this.operators.holdsBack ? this.operators.tick(view) : [];
     const begun = this.#schedulers
@@ -126,23 +148,38 @@ export class Coordinator {
   /** Runs one round of checkers and schedulers. Returns the instructions to send. */
   tick(seen: ClusterView): RegionInstruction[] {
     this.#slowStore = this.#slowStores.look(seen);
-    const view = this.#withMemory(seen);
+    const view = this.withMemory(seen);
     this.#startedAtMs ??= view.nowMs;
+    this.#activities.expire(view.nowMs);
+    this.#homes.tick(view);
     if (hasEnoughHeartbeats(view)) {
       this.#patrol(view);
+      this.#undoSplits(view);
       this.#schedule(view);
     }
+    const pdHome = homeOfPd(view, this.operators);
+    this.#pdHome = pdHome === undefined ? undefined : view.stores.get(pdHome)?.store.address;
     return this.operators.tick(view);
   }
 
-  #withMemory(seen: ClusterView): ClusterView {
-    return { ...seen, slowStore: this.#slowStore, splits: this.#recentSplits.entries, splitRunMs: this.#splitRunMs };
+  /** Returns the view that the schedulers get. */
+  withMemory(seen: ClusterView): ClusterView {
+    return {
+      ...seen,
+      slowStore: this.#slowStore,
+      splits: this.#recentSplits.entries,
+      splitRunMs: this.#splitRunMs,
+      activities: this.#activities,
+      homes: this.#homes,
+      trials: this.#trials,
+    };
   }
 
   /** Starts operators that scatter the regions. Returns the regions that cannot be moved now. */
   scatter(regionIds: readonly RegionId[], view: ClusterView): readonly RegionId[] {
-    const { plans, unfit } = scatter(this.#withMemory(view), regionIds);
+    const { plans, unfit } = scatter(this.withMemory(view), regionIds);
     for (const plan of plans) this.operators.add(plan, view);
+    for (const regionId of regionIds) this.placedByAdmin(regionId, view.nowMs);
     return unfit;
   }
 
@@ -224,6 +261,24 @@ export class Coordinator {
     return nowMs - (this.#startedAtMs ?? nowMs) < config.splitMergeIntervalMs;
   }
 
+  #undoSplits(view: ClusterView): void {
+    const { operators } = this;
+    if (view.config.pausedSchedulers.includes('balance-hot-region')) return;
+    for (const { source, target } of this.#trials.review(view, operators))
+      if (operators.count('merge') < 2 * view.config.mergeScheduleLimit) operators.addPair(source, target, view);
+  }
+
+  /** Records an operator that a scheduler has started. */
+  #started(name: SchedulerName, plan: OperatorPlan, view: ClusterView): void {
+    this.#trials.operatorStarted(view, plan);
+    if (!plan.steps.some(({ kind }) => kind === 'transfer-leader')) return;
+    const info = view.regions.get(plan.regionId);
+    // A leader that is held on its store leaves only because the store lacks CPU time or disk space.
+    const lacksSpace = name === 'balance-region' && info !== undefined && this.#homes.holdOn(view, info) !== undefined;
+    if (name === 'leader-affinity') this.#homes.moved(plan.regionId, 'affinity', view.nowMs);
+    else if (name === 'balance-hot-region' || lacksSpace) this.#homes.moved(plan.regionId, 'relief', view.nowMs);
+  }
+
   #schedule(view: ClusterView): void {
     for (const scheduler of this.#schedulers) {
       if (view.config.pausedSchedulers.includes(scheduler.name)) continue;
@@ -243,6 +298,7 @@ export class Coordinator {
     if (mayBegin > 0) {
       for (const plan of PROPOSALS[scheduler.name](view, this.operators)) {
         if (!this.operators.add(plan, view)) break;
+        this.#started(scheduler.name, plan, view);
         begun.push(plan.regionId);
         if (begun.length >= mayBegin) break;
       }
@@ -252,7 +308,7 @@ export class Coordinator {
     // Keep the pause short after splits. Otherwise, all regions that became movable during a long pause would move at
     // once.
     const awaitsRegions = scheduler.name === 'balance-leader' && view.nowMs - this.#lastSplitAtMs < MAX_YOUNG_MS;
-    const mostMs = awaitsRegions ? MIN_PAUSE_MS : MAX_PAUSE_MS;
+    const mostMs = awaitsRegions || scheduler.name === 'leader-affinity' ? MIN_PAUSE_MS : MAX_PAUSE_MS;
     scheduler.pauseMs = begun.length > 0 ? 0 : Math.min(mostMs, 2 * scheduler.pauseMs + MIN_PAUSE_MS);
     scheduler.nextAtMs = view.nowMs + scheduler.pauseMs;
     return begun;
@@ -270,6 +326,7 @@ const LEADERS: Limit = { kind: 'leader', limitOf: (config) => config.leaderSched
 export const LIMITS: Readonly<Record<SchedulerName, Limit>> = {
   'evict-leader': LEADERS,
   'balance-leader': LEADERS,
+  'leader-affinity': LEADERS,
   'balance-region': { kind: 'region', limitOf: (config) => config.regionScheduleLimit },
   'balance-hot-region': { kind: 'hot', limitOf: (config) => config.hotRegionScheduleLimit },
 };
@@ -281,6 +338,7 @@ const PROPOSALS: Readonly<Record<SchedulerName, Propose>> = {
   'balance-leader': balanceLeader,
   'balance-region': balanceRegion,
   'balance-hot-region': balanceHotRegion,
+  'leader-affinity': leaderAffinity,
 };
 
 interface ScheduledScheduler {

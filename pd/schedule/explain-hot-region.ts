@@ -1,9 +1,13 @@
 /** Explains, for `shoal ctl why`, whether a hot region is moved and how much load a store has. */
 
+import type { StoreId } from '../../base/index.ts';
 import { leaderWork } from '../cluster/hot-regions.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type { ClusterView, StoreView } from './cluster-view.ts';
 import type { Asked, Reason } from './explain-region.ts';
+import { cpuOf, refusalToRelieve } from './saturation.ts';
+import { durationText } from './settings.ts';
+import { splitPays } from './split-trials.ts';
 
 /** Returns no reasons for a region that is not hot. */
 export function explainHeat({ view }: Pick<Asked, 'view'>, { region, leader }: RegionInfo): readonly Reason[] {
@@ -17,18 +21,43 @@ export function explainHeat({ view }: Pick<Asked, 'view'>, { region, leader }: R
   ];
   if (config.pausedSchedulers.includes('balance-hot-region')) return not('forbidden', 'balance-hot-region is paused');
   if (config.hotRegionScheduleLimit === 0) return not('forbidden', 'hot-region-schedule-limit is 0');
+  const trial = view.trials?.find(region.range);
+  if (trial !== undefined) {
+    const left = durationText(Math.max(0, trial.untilMs - view.nowMs));
+    if (trial.state === 'running')
+      return not('waiting', `it was split for load, and PD checks in ${left} whether that helped`);
+    return not('waiting', `a split for load did not help, so it is undone and not repeated for ${left}`);
+  }
   const degree = Math.max(read.degree, write.degree);
   if (degree < config.hotRegionCacheHits) {
     const text = `it can move after hot-region-cache-hits-threshold (${config.hotRegionCacheHits}) hot reports and has ${degree} so far`;
     return not('waiting', text);
   }
   const loads = region.peers.map(({ storeId }) => `${hot.loadOf(storeId)} on store ${storeId}`).join(', ');
-  return not('fine', `its leader on store ${leader?.storeId} adds a load of ${leaderWork(found)}; loads: ${loads}`);
+  const notes = [`its leader on store ${leader?.storeId} adds a load of ${leaderWork(found)}`, `loads: ${loads}`];
+  if (leader !== undefined) notes.push(...reliefNotes(view, leader.storeId));
+  if (!splitPays(found)) notes.push('the two-phase commits after a split would cost more than it gains');
+  return not('fine', notes.join('; '));
 }
 
-export function heatOfStore({ hot, stores }: ClusterView, { store: { storeId } }: StoreView): readonly Reason[] {
+function reliefNotes(view: ClusterView, storeId: StoreId): readonly string[] {
+  const cpu = cpuOf(view, storeId);
+  if (cpu === undefined) return [];
+  const usage = `store ${storeId} uses ${Math.round(100 * cpu.busy)} % of a core`;
+  const refusal = refusalToRelieve(view, storeId);
+  if (refusal === undefined) return [`${usage} and is saturated`];
+  const causes = {
+    'not-saturated': `it is not steadily at hot-region-store-cpu (${view.config.hotRegionStoreCpu} %)`,
+    'own-clients': 'it works mostly for the clients of its own node',
+    'no-room': 'no other store has both spare time and an idle core',
+  };
+  return [`${usage} and keeps its load, because ${causes[refusal]}`];
+}
+
+export function heatOfStore(view: ClusterView, { store: { storeId } }: StoreView): readonly Reason[] {
+  const { hot, stores } = view;
   if (hot === undefined || hot.size === 0) return [];
   const average = [...stores.keys()].reduce((sum, id) => sum + hot.loadOf(id), 0) / Math.max(1, stores.size);
   const text = `its load from hot regions is ${hot.loadOf(storeId)}; the average is ${Math.round(average)}`;
-  return [{ about: 'heat', verdict: 'fine', text }];
+  return [{ about: 'heat', verdict: 'fine', text: [text, ...reliefNotes(view, storeId)].join('; ') }];
 }

@@ -5,6 +5,7 @@
 
 import type { PeerId } from '../../base/index.ts';
 import { peerOnStore, type RegionInfo } from '../cluster/region-info.ts';
+import { explainAffinity } from './affinity/explain-affinity.ts';
 import { checkDivergedReplicas } from './checkers/diverged-replica-checker.ts';
 import { checkJointState } from './checkers/joint-state-checker.ts';
 import { isSmall, type MergeObstacle, obstacleToMerge } from './checkers/merge-checker.ts';
@@ -73,6 +74,7 @@ export function explainRegion(asked: Asked, info: RegionInfo): readonly Reason[]
     ...explainReplicas(asked, info),
     explainMerge(asked, info),
     ...explainBalance(asked, info),
+    ...explainAffinity(asked, info),
     ...explainHeat(asked, info),
   ];
 }

@@ -3,6 +3,7 @@
  * a down or offline store.
  */
 
+import { demandOfStore } from './affinity/explain-affinity.ts';
 import { type LeaderRefusal, refusalToLead, type StoreView } from './cluster-view.ts';
 import { heatOfStore } from './explain-hot-region.ts';
 import { type Asked, explainReplicas, type Reason, refusalText } from './explain-region.ts';
@@ -21,6 +22,7 @@ export function explainStore(asked: Asked, store: StoreView): readonly Reason[] 
     ...obstacles(asked, store),
     peerReason(asked, store),
     leaderReason(asked, store),
+    ...demandOfStore(asked.view, store.store.storeId),
     ...heatOfStore(asked.view, store),
   ];
 }

@@ -121,6 +121,7 @@ const SETTINGS: Readonly<Record<string, Setting>> = {
   'hot-region-schedule-limit': whole('hotRegionScheduleLimit', { from: 0, to: 10_000 }),
   'hot-region-cache-hits-threshold': whole('hotRegionCacheHits', { from: 1, to: 1000 }),
   'hot-region-split-load': whole('hotRegionSplitLoad', { from: 0, to: 1e9 }),
+  'hot-region-store-cpu': whole('hotRegionStoreCpu', { from: 0, to: 100 }),
   'max-merge-region-size': whole('maxMergeRegionBytes', { from: 0, to: 1_048_576, unit: MEGABYTE }),
   'max-merge-region-keys': whole('maxMergeRegionKeys', { from: 0, to: 1e12 }),
   'split-merge-interval': duration('splitMergeIntervalMs', 0),

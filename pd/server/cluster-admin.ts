@@ -216,6 +216,7 @@ export class ClusterAdmin implements PdAdmin {
     const { operators } = this.#driver.coordinator;
     const view = this.#driver.view();
     const [first, second] = plansFor(view, operator);
+    this.#driver.coordinator.placedByAdmin(operator.regionId as RegionId, view.nowMs);
     if (first === undefined || (second === undefined && first.steps.length === 0)) return;
     const isTaken = second === undefined ? operators.add(first, view) : operators.addPair(first, second, view);
     if (isTaken) return;
@@ -296,9 +297,14 @@ export class ClusterAdmin implements PdAdmin {
     return explainStore(asked, seen);
   }
 
+  /** The address of the node that should lead PD, because its clients make most requests. */
+  get pdHome(): string | undefined {
+    return this.#driver.recovery.isRunning ? undefined : this.#driver.coordinator.pdHome;
+  }
+
   #asked(): Asked {
-    const { memory } = this.#driver.coordinator;
-    return { ...memory, view: { ...this.#driver.view(), slowStore: memory.slowStore } };
+    const { coordinator } = this.#driver;
+    return { ...coordinator.memory, view: coordinator.withMemory(this.#driver.view()) };
   }
 
   #region(regionId: number): RegionInfo {

@@ -325,6 +325,7 @@ export class PlacementDriver {
     if (store === undefined) throw new PdError('store-not-found', `store ${storeId} is not known`);
     if (store.state === 'tombstone') throw new PdError('store-tombstone', `store ${storeId} was permanently removed`);
     this.#reports.heard(heartbeat, this.#nowMs, this.#env.clock.nowMs());
+    this.#coordinator.storeHeard(heartbeat, this.#nowMs);
     this.#hot.heard(heartbeat, this.#tree);
     return this.recovery.heard(storeId, inventory);
   }

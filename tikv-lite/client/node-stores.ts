@@ -87,6 +87,7 @@ export class NodeStores implements StoreClient {
     args: RegionArguments<M>,
     limits?: CallLimits,
   ): ValueOrPromise<RegionReply<M>> {
+    if (context.replicaRead !== true && context.staleRead !== true) this.#own.activity?.noteDemand(context.regionId);
     if (storeId !== this.#own.storeId) {
       this.calls.remote++;
       return this.#others.call(storeId, context, method, args, limits);
@@ -109,7 +110,9 @@ export class NodeStores implements StoreClient {
 
   shortcutsOf(context: RequestContext): RegionShortcuts | undefined {
     const shortcuts = this.#own.serving(context)?.shortcuts;
-    if (shortcuts !== undefined) this.calls.local++;
+    if (shortcuts === undefined) return undefined;
+    this.calls.local++;
+    this.#own.activity?.noteDemand(context.regionId);
     return shortcuts;
   }
 

@@ -128,6 +128,12 @@ export function loadKeysOf(samples: readonly LoadSample[]): readonly Key[] {
   return quantiles.some((key) => halves.every((half) => largerShare(half, key) <= MAX_SHARE)) ? quantiles : [];
 }
 
+/** Returns the fraction of the sampled writes that a split at the region key would cut in two. */
+export function spanningWritesOf(samples: readonly LoadSample[], splitKey: Key): number {
+  const writes = samples.filter(({ isWrite }) => isWrite).map(withRegionKeys);
+  return writes.filter(({ first, last }) => first < splitKey && splitKey <= last).length / Math.max(1, writes.length);
+}
+
 function withRegionKeys(sample: LoadSample): LoadSample {
   const convert = (key: Key): Key => {
     const prefix = key.slice(0, MAX_KEY_BYTES) as Key;

@@ -31,6 +31,7 @@ import {
 } from '../../pd/index.ts';
 import { type RegionAdmin, RegionError, type RegionKv, type RegionObserver } from '../raftstore/region-kv.ts';
 import type { StoreHealth } from '../raftstore/store-health.ts';
+import type { ActivityMeter } from '../txn/activity-meter.ts';
 import { retryUntilPdResponds } from './join-cluster.ts';
 import { RecoveryWorker } from './recovery-worker.ts';
 import { splitInSteps } from './split-in-steps.ts';
@@ -56,6 +57,7 @@ export interface PdWorkerOptions {
   readonly descriptor: StoreDescriptor;
   /** Returns the store's space and load statistics. */
   readonly figures: () => Promise<StoreUsage>;
+  readonly activity?: ActivityMeter | undefined;
   readonly onFlow?: FlowListener | undefined;
   /** Chooses the split keys if PD gives none. Returns region keys, or none if the region is too small. */
   readonly findSplitKeys?: (region: RegionKv) => Promise<readonly Key[]>;
@@ -179,6 +181,7 @@ export class PdWorker implements RegionObserver {
 
   #tick(): void {
     this.#ticks++;
+    this.#options.activity?.tick();
     const isAlert = this.#recovery.tick();
     const hasNews = this.#troubleSummary() !== this.#reportedTroubles;
     if (isAlert || hasNews || this.#ticks % TICKS_PER_STORE_HEARTBEAT === 0) void this.#tellOfStore();
@@ -239,6 +242,7 @@ export class PdWorker implements RegionObserver {
         regionCount: store.regions.length,
         leaderCount,
         flow: this.#flow.take(admins),
+        activity: this.#options.activity?.take(),
         ...figures,
         ...(troubles.length > 0 && { troubles }),
         ...(syncMs !== undefined && { syncMs }),

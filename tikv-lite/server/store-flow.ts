@@ -2,7 +2,7 @@
 
 import type { Clock } from '../../base/index.ts';
 import { type Flow, loadOfRead, loadOfWrite, type RegionFlow, type StoreFlow } from '../../pd/index.ts';
-import { loadKeysOf } from '../raftstore/load-sampler.ts';
+import { loadKeysOf, spanningWritesOf } from '../raftstore/load-sampler.ts';
 import type { RegionAdmin, SampledFlow } from '../raftstore/region-kv.ts';
 
 const MS_PER_SECOND = 1000;
@@ -55,7 +55,9 @@ export class StoreFlowMeter {
     busy.sort((a, b) => loadOf(b.flow) - loadOf(a.flow));
     const reported = busy.slice(0, MAX_REGIONS).map(({ regionId, flow, samples }, rank): RegionFlow => {
       const loadKeys = rank < MAX_SPLITTABLE_REGIONS ? loadKeysOf(samples) : [];
-      return { regionId, ...flow, ...(loadKeys.length === 0 ? {} : { loadKeys }) };
+      const middle = loadKeys[loadKeys.length >> 1];
+      if (middle === undefined) return { regionId, ...flow };
+      return { regionId, ...flow, loadKeys, spanningWrites: spanningWritesOf(samples, middle) };
     });
     return { intervalMs, total, regions: reported };
   }

@@ -39,6 +39,7 @@ import { SplitChecker, type SplitLimits } from '../raftstore/split-checker.ts';
 import type { Store } from '../raftstore/store.ts';
 import { StoreError } from '../raftstore/store-error.ts';
 import { noTransport, type StoreTransport } from '../raftstore/transport.ts';
+import { ActivityMeter } from '../txn/activity-meter.ts';
 import type { DeadlockClient } from '../txn/deadlock-service.ts';
 import { GcWorker } from '../txn/gc-worker.ts';
 import type { KvService, OwnStore } from '../txn/kv-service.ts';
@@ -162,7 +163,9 @@ async function assemble(env: Env, options: StoreNodeOptions, bootstrap: Bootstra
   const deadlocks = clusterDeadlocks(storeId, options);
   const host = new RegionHost({ timers: env.timers, clock: env.clock, oracle: pd, deadlocks, lockTable, shortcuts });
   const checker = new SplitChecker({ timers: env.timers, limits: splitLimits, logger });
+  const activity = options.transport === noTransport ? undefined : new ActivityMeter(env.clock, env.host);
   const worker = new PdWorker({
+    activity,
     clock: env.clock,
     timers: env.timers,
     pd,
@@ -190,7 +193,7 @@ async function assemble(env: Env, options: StoreNodeOptions, bootstrap: Bootstra
   ]);
   const safe = new SafeTimestamps();
   const collector = new GcWorker({ host, pd, timers: env.timers, logger });
-  const service = new StoreKvService(store, host, new WriteQuota(), safe, () => collector.safePoint);
+  const service = new StoreKvService(store, host, new WriteQuota(), safe, () => collector.safePoint, activity);
   const kv = options.isTikvOnly === true ? new TikvOnlyService(service) : service;
   const { leaderChecks: client, resolvedTsIntervalMs: intervalMs } = options;
   const { timers } = env;

@@ -7,6 +7,7 @@ import type { RegionId, StoreId, ValueOrPromise } from '../../base/index.ts';
 import type { PeerDescriptor, RegionEpoch } from '../../pd/index.ts';
 import type { TikvDialect } from '../coprocessor/pushable.ts';
 import type { RegionKv } from '../raftstore/region-kv.ts';
+import type { ActivityMeter } from './activity-meter.ts';
 import type { RegionService, RegionShortcuts } from './region-service.ts';
 
 /** Which replica of which region the caller believes it talks to (kvrpcpb's Context). */
@@ -45,6 +46,8 @@ export interface KvService {
 /** The service of a store, as a client in the same process sees it. */
 export interface OwnStore {
   readonly storeId: StoreId;
+  /** Counts the client's requests for the store's heartbeats. */
+  readonly activity?: Pick<ActivityMeter, 'noteDemand'> | undefined;
   /** Like `KvService.handle`, but returns the reply or throws the error directly if it need not wait. */
   call<M extends RegionMethod>(
     context: RequestContext,

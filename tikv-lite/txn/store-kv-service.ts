@@ -9,10 +9,12 @@
 import type { Key, KvPair, RegionId, StoreId } from '../../base/index.ts';
 import { chain, isPromise, NO_TS, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import type { Region } from '../../pd/index.ts';
+import { rangeContains } from '../kv/key-tree.ts';
 import type { IngestRequest } from '../mvcc/commands/ingest.ts';
 import type { ScanPage } from '../mvcc/read.ts';
 import { LockedRead } from '../mvcc/read.ts';
 import { RegionError, type RegionKv, type RegionReplica } from '../raftstore/region-kv.ts';
+import type { ActivityMeter } from './activity-meter.ts';
 import { withRecords } from './index-lookup.ts';
 import type { KvService, OwnStore, RegionArguments, RegionMethod, RegionReply, RequestContext } from './kv-service.ts';
 import { refused } from './region-checks.ts';
@@ -37,11 +39,20 @@ const MAX_REPORTED_REGIONS = 128;
 const MAX_PAGE_BYTES = 4 << 20;
 
 export class StoreKvService implements KvService, OwnStore {
+  readonly activity: ActivityMeter | undefined;
   readonly #store: ServedStore;
   readonly #host: RegionHost;
   readonly #writes: WriteQuota;
   readonly #safe: SafeTimestamps;
   readonly #gcSafePoint: () => Ts;
+  /** Serves the calls that the store makes to itself. */
+  readonly #uncounted: Pick<KvService, 'handle'> = {
+    handle: async <M extends RegionMethod>(
+      context: RequestContext,
+      method: M,
+      args: RegionArguments<M>,
+    ): Promise<RegionReply<M>> => await this.call(context, method, args),
+  };
 
   constructor(
     store: ServedStore,
@@ -49,7 +60,9 @@ export class StoreKvService implements KvService, OwnStore {
     writes = new WriteQuota(),
     safe = new SafeTimestamps(),
     gcSafePoint = (): Ts => NO_TS,
+    activity?: ActivityMeter,
   ) {
+    this.activity = activity;
     this.#gcSafePoint = gcSafePoint;
     this.#store = store;
     this.#host = host;
@@ -66,6 +79,7 @@ export class StoreKvService implements KvService, OwnStore {
     method: M,
     args: RegionArguments<M>,
   ): Promise<RegionReply<M>> {
+    this.activity?.noteServed();
     return await this.call(context, method, args);
   }
 
@@ -130,7 +144,7 @@ export class StoreKvService implements KvService, OwnStore {
         return chain(region.scan(...(args as RegionArguments<'scan'>)), (page) => withinPage(page, args));
       case 'scanRanges': {
         const [request] = args as RegionArguments<'scanRanges'>;
-        return chain(region.scanRanges(request), (reply) => withRecords(this, this.#store, request, reply));
+        return chain(region.scanRanges(request), (reply) => withRecords(this.#uncounted, this.#store, request, reply));
       }
       case 'checkTxnStatus': {
         const [request] = args as RegionArguments<'checkTxnStatus'>;
@@ -139,6 +153,8 @@ export class StoreKvService implements KvService, OwnStore {
       case 'prewrite':
       case 'flush': {
         const [request] = args as RegionArguments<'prewrite' | 'flush'>;
+        if (!rangeContains(region.range, request.primary))
+          this.activity?.noteSharedCommit(kv.regionId, request.primary);
         return this.#writes.run(kv.regionId, sizeOfMutations(request), () => command.apply(region, args));
       }
       default:

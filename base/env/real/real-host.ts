@@ -6,7 +6,7 @@ import { availableParallelism, cpus, hostname, tmpdir, totalmem } from 'node:os'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { reportIfBug } from '../../bugs.ts';
-import type { Host } from '../env.ts';
+import type { CpuTimes, Host } from '../env.ts';
 import { YOUNG_BYTES } from '../heap-headroom.ts';
 import { cpuQuota } from './cpu-quota.ts';
 import { runtime } from './runtime.ts';
@@ -72,6 +72,23 @@ function privateBytes(processId?: number): number | undefined {
   return processId === undefined ? process.memoryUsage.rss() : undefined;
 }
 
+/** The unit of /proc/stat. */
+const CLOCK_TICK_MS = 10;
+
+/** Only Linux reports the CPU time of one thread. Elsewhere, that of the whole process stands in for it. */
+function cpuTimes(): CpuTimes {
+  const loopNs = Number.parseInt(linuxFile('/proc/thread-self/schedstat'), 10);
+  const [, idle, ioWait] = /^cpu +\d+ \d+ \d+ (\d+) (\d+)/.exec(linuxFile('/proc/stat')) ?? [];
+  const { user, system } = process.cpuUsage();
+  return {
+    loopMs: loopNs > 0 ? loopNs / 1e6 : (user + system) / 1000,
+    idleMs:
+      idle === undefined
+        ? cpus().reduce((sum, { times }) => sum + times.idle, 0)
+        : (Number(idle) + Number(ioWait)) * CLOCK_TICK_MS,
+  };
+}
+
 /** V8 reads this flag after each full collection. With 0 it chooses the growth itself. */
 function setHeapGrowth(factor = 1): void {
   setFlagsFromString(`--heap-growing-percent=${Math.round((factor - 1) * 100)}`);
@@ -106,6 +123,7 @@ export const realHost: Host = {
   ...(runtime === 'bun' ? bunHeap() : v8Heap()),
   memoryBytes: memoryBytes(),
   privateBytes,
+  cpuTimes,
   temporaryDirectory: tmpdir(),
   processors: Math.min(availableParallelism(), cpuQuota(linuxFile)),
   machineProcessors: cpus().length,

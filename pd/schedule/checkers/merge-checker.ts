@@ -65,7 +65,12 @@ export function checkMerge(
 }
 
 /** Plans the steps that move a region's replicas to the stores of `target` and then merge the two. */
-export function planMerge(view: ClusterView, info: RegionInfo, target: RegionInfo): MergePlan | undefined {
+export function planMerge(
+  view: ClusterView,
+  info: RegionInfo,
+  target: RegionInfo,
+  description = 'merge-region',
+): MergePlan | undefined {
   const voters: PeerDescriptor[] = [];
   const learners: PeerDescriptor[] = [];
   for (const { storeId, role } of target.region.peers) {
@@ -78,7 +83,7 @@ export function planMerge(view: ClusterView, info: RegionInfo, target: RegionInf
   if (aligning === undefined) return undefined;
   const source = info.region.regionId;
   const into = target.region.regionId;
-  const common = { kind: 'merge' as const, description: 'merge-region' };
+  const common = { kind: 'merge' as const, description };
   const step = { kind: 'merge' as const, into: target.region };
   return {
     source: { ...common, regionId: source, steps: [...aligning, step], partner: into },

@@ -1,18 +1,20 @@
 /**
- * The hot region scheduler: moves load off the busiest stores. It transfers the leader of a hot region to a less loaded
- * follower or, if there is none, moves the replica. It splits a region only if the region is too hot for any other
- * store to take, because a transaction that spans regions costs more.
+ * The hot region scheduler: moves load from saturated stores to stores with room. It transfers the leader of a hot region
+ * to a less loaded follower or, if there is none, moves the replica. It splits a region only if the region is too hot for
+ * any other store to take, because a transaction that spans regions costs more.
  */
 
 import type { Key, StoreId } from '../../../base/index.ts';
 import { type HotRegion, type HotRegions, leaderWork, workOn } from '../../cluster/hot-regions.ts';
-import { isPeerHealthy, type RegionInfo } from '../../cluster/region-info.ts';
+import type { RegionInfo } from '../../cluster/region-info.ts';
 import { type ClusterView, isServing, mayLead } from '../cluster-view.ts';
 import { projectedLoads } from '../hot-region-guard.ts';
 import type { OperatorPlan } from '../operator.ts';
 import type { OperatorController } from '../operator-controller.ts';
-import { mayLeadBy } from '../rules/fit.ts';
+import { possibleLeaders } from '../possible-leaders.ts';
+import { cpuOf, hasRoom, refusalToRelieve } from '../saturation.ts';
 import { canTakePeer } from '../scores.ts';
+import { splitPays } from '../split-trials.ts';
 import { isMovable, isValidMove, planMove } from './balance-region.ts';
 
 /**
@@ -70,21 +72,23 @@ interface Busy {
   readonly from: StoreId;
 }
 
-/** Returns whether the store's load exceeds the average by more than `margin`. */
-function isOverloaded({ config }: ClusterView, { loads, average, from }: Busy, margin: number): boolean {
+/** Returns whether the store's load exceeds the average by more than `margin`, and it would gain from losing some. */
+function isOverloaded(view: ClusterView, { loads, average, from }: Busy, margin: number): boolean {
   const load = loads.get(from) ?? 0;
-  return load >= Math.min(LEAST_LOAD, config.hotRegionSplitLoad || LEAST_LOAD) && load > average + margin;
+  if (load < Math.min(LEAST_LOAD, view.config.hotRegionSplitLoad || LEAST_LOAD)) return false;
+  return load > average + margin && refusalToRelieve(view, from) === undefined;
 }
 
 /**
  * Returns the hot regions of a store that may be scheduled, the hottest first. A region with a new leader waits for that
- * leader's first report.
+ * leader's first report. A region that mostly the clients of the store's own node use stays there.
  */
 function candidatesOf(view: ClusterView, operators: OperatorController, busy: Busy): readonly Candidate[] {
   const { hot, from } = busy;
   const threshold = view.config.hotRegionCacheHits;
   return [...hot.values()]
     .filter(({ stores, change }) => stores.includes(from) && change !== 'new-leader')
+    .filter(({ regionId }) => view.homes?.claimOn(regionId)?.storeId !== from)
     .filter(({ read, write }) => Math.max(read.degree, write.degree) >= threshold)
     .sort((a, b) => workOn(b, from) - workOn(a, from) || a.regionId - b.regionId)
     .slice(0, CANDIDATES)
@@ -129,14 +133,9 @@ function leastLoaded(loads: Busy['loads'], stores: readonly StoreId[]): StoreId 
 function bestTransfer(view: ClusterView, _operators: OperatorController, candidate: Candidate): Shift | undefined {
   const { region, info, from, loads } = candidate;
   if (region.leader !== from) return undefined;
-  const followers = info.region.peers.filter((peer) => {
-    const store = view.stores.get(peer.storeId);
-    if (peer.storeId === from || peer.role !== 'voter' || !isPeerHealthy(info, peer)) return false;
-    return store !== undefined && mayLead(view, store) && mayLeadBy(view, info, peer);
-  });
   const to = leastLoaded(
     loads,
-    followers.map(({ storeId }) => storeId),
+    possibleLeaders(view, info).filter((storeId) => storeId !== from && hasRoom(view, storeId)),
   );
   const work = leaderWork(region);
   if (to === undefined || !isWorth(candidate, to, work)) return undefined;
@@ -150,7 +149,7 @@ function bestMove(view: ClusterView, operators: OperatorController, candidate: C
   const isLed = region.leader === from;
   const places = [...loads.keys()].filter((storeId) => {
     const store = view.stores.get(storeId);
-    if (store === undefined || !isValidMove(view, info, from, storeId)) return false;
+    if (store === undefined || !hasRoom(view, storeId) || !isValidMove(view, info, from, storeId)) return false;
     return canTakePeer(view, store, operators) && (!isLed || mayLead(view, store));
   });
   const to = leastLoaded(loads, places);
@@ -162,8 +161,9 @@ function bestMove(view: ClusterView, operators: OperatorController, candidate: C
 }
 
 /**
- * Plans the split of the hottest region that an overloaded store leads and that no other store could take. Each part
- * gets about a store's fair share of the leaders' load.
+ * Plans the split of the hottest region that an overloaded store leads and that no other store could take. The region is
+ * halved, because the next CPU reports show whether that was enough. Without those, each part gets about a store's fair
+ * share of the leaders' load.
  */
 function splitAt(view: ClusterView, operators: OperatorController, busy: Busy): OperatorPlan | undefined {
   const { hot, loads, from } = busy;
@@ -171,7 +171,10 @@ function splitAt(view: ClusterView, operators: OperatorController, busy: Busy): 
   if (hotRegionSplitLoad === 0 || hot.totalLoad < hotRegionSplitLoad) return undefined;
   if (!isOverloaded(view, busy, busy.average * SPLIT_TOLERANCE + hot.noiseOf(from))) return undefined;
   const able = [...view.stores].filter(([, store]) => mayLead(view, store)).map(([storeId]) => storeId);
-  const idlest = leastLoaded(loads, able);
+  const idlest = leastLoaded(
+    loads,
+    able.filter((storeId) => hasRoom(view, storeId)),
+  );
   if (idlest === undefined || idlest === from) return undefined;
   const fairShare = [...hot.values()].reduce((sum, region) => sum + leaderWork(region), 0) / able.length;
   for (const { region, info } of candidatesOf(view, operators, busy)) {
@@ -181,7 +184,10 @@ function splitAt(view: ClusterView, operators: OperatorController, busy: Busy): 
       isWorth(busy, idlest, info.region.peers.some(({ storeId }) => storeId === idlest) ? work : workOn(region, from))
     )
       continue;
-    const keys = splitKeysOf(region, info, Math.min(MAX_PARTS, Math.max(2, Math.round(work / fairShare))));
+    const isMeasured = cpuOf(view, from) !== undefined;
+    if (isMeasured && (!splitPays(region) || view.trials?.admits(info.region.range) === false)) continue;
+    const parts = isMeasured ? 2 : Math.min(MAX_PARTS, Math.max(2, Math.round(work / fairShare)));
+    const keys = splitKeysOf(region, info, parts);
     if (keys.length === 0) continue;
     const steps = [{ kind: 'split', keys, version: info.region.epoch.version } as const];
     return { regionId: region.regionId, kind: 'hot', description: 'split-hot-region', steps };

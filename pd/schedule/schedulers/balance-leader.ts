@@ -83,6 +83,7 @@ class Search {
     const from = info.leader?.storeId;
     if (from === undefined || !info.isHeard || this.#operators.has(regionId) || isRecentlySplit(view, regionId))
       return undefined;
+    if (view.homes?.holdOn(view, info) !== undefined) return undefined;
     const to = bestFollower(view, info, this.#scores);
     if (to === undefined || this.#areEven(from, to) || worsensHotLoad(view, this.#operators, { regionId, from, to }))
       return undefined;

@@ -12,7 +12,7 @@ import { planMembership } from '../membership-plan.ts';
 import type { OperatorPlan } from '../operator.ts';
 import type { OperatorController } from '../operator-controller.ts';
 import { fitRegion, mayMoveBy, satisfiesRules } from '../rules/fit.ts';
-import { canTakePeer, Scores } from '../scores.ts';
+import { canTakePeer, refusalToTakePeer, Scores } from '../scores.ts';
 
 const CANDIDATES = 64;
 /** The accepted difference in region score, as a fraction of the higher score. */
@@ -92,7 +92,9 @@ interface Move {
 
 function moveFrom(view: ClusterView, source: StoreView, among: Among): Move | undefined {
   const { storeId } = source.store;
+  const hasSpace = refusalToTakePeer(view, source, among.operators) !== 'low-space';
   for (const info of view.regions.peersInTurn(storeId, CANDIDATES)) {
+    if (hasSpace && info.leader?.storeId === storeId && view.homes?.holdOn(view, info) !== undefined) continue;
     if (!isMovable(view, info, among.operators)) continue;
     const target = targetOf(view, info, source, among);
     if (target === undefined) continue;

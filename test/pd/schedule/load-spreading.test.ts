@@ -1,14 +1,16 @@
 /**
  * PD's schedulers together, on a synthetic cluster whose load is spread evenly over a range of keys that one region holds
- * at first. They must spread it with few regions, and then leave the cluster alone.
+ * at first. They must spread it with few regions, and then leave the cluster alone. Stores that report their CPU time
+ * must also be saturated.
  */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Key } from '../../../base/index.ts';
-import { LOAD_KEYS, type Region, type RegionFlow } from '../../../pd/index.ts';
+import { LOAD_KEYS, type Region, type RegionFlow, type StoreActivity } from '../../../pd/index.ts';
 import type { ScheduleConfig } from '../../../pd/schedule/config.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
+import { anActivity } from '../support/fixtures.ts';
 import { SyntheticCluster } from '../support/synthetic-cluster.ts';
 
 const KEYS = 100_000;
@@ -114,4 +116,68 @@ test('small regions are not merged while they spread the load, and are merged af
   load(cluster, 5);
   await cluster.world.run(5 * MINUTE_MS);
   assert.equal(cluster.regions.length, 1);
+});
+
+const SATURATED = { cpu: { busy: 0.95, idleCores: 2 } };
+
+/** Only a store that leads all regions reports `leading`. */
+async function measured(
+  leading: Partial<StoreActivity>,
+  others: Partial<StoreActivity> = {},
+  schedule: Partial<ScheduleConfig> = {},
+): Promise<SyntheticCluster> {
+  const cluster = await loaded(3, 100, schedule);
+  load(cluster, 100, 0);
+  cluster.activityOf = (storeId) =>
+    anActivity(cluster.leadersOn(storeId) === cluster.regions.length ? leading : others);
+  return cluster;
+}
+
+for (const [condition, leading, others, reason] of [
+  ['its store is not saturated', { cpu: { busy: 0.6, idleCores: 2 } }, {}, /60 % of a core.*hot-region-store-cpu/],
+  ['the machine has no idle core', SATURATED, { cpu: { busy: 0.1, idleCores: 0.2 } }, /no other store/],
+  ['the other stores are busy too', SATURATED, { cpu: { busy: 0.75, idleCores: 2 } }, /no other store/],
+  ['its node is busy with its own SQL', { ...SATURATED, gatewayRequests: 50_000 }, {}, /its own node/],
+] as const) {
+  test(`a hot region is neither split nor moved if ${condition}`, async () => {
+    const cluster = await measured(leading, others);
+    await cluster.world.run(2 * MINUTE_MS);
+    assert.equal(cluster.instructions, 0);
+    assert.match(await cluster.why(), reason);
+  });
+}
+
+test('with hot-region-store-cpu 0, a hot region of a store that is not saturated is split', async () => {
+  const cluster = await measured({}, {}, { hotRegionStoreCpu: 0 });
+  await cluster.world.run(MINUTE_MS);
+  assert.equal(cluster.regions.length, 3);
+});
+
+test('a region of a saturated store is not split if the two-phase commits would cost more', async () => {
+  const cluster = await measured(SATURATED);
+  const flowOf = cluster.flowOf ?? assert.fail();
+  cluster.flowOf = (region) => ({ ...flowOf(region), writeRequests: 10_000, spanningWrites: 0.9 });
+  await cluster.world.run(2 * MINUTE_MS);
+  assert.equal(cluster.instructions, 0);
+  assert.match(await cluster.why(), /would cost more/);
+});
+
+test('a split that relieves a saturated store stays', async () => {
+  const cluster = await measured(SATURATED);
+  await cluster.world.run(5 * MINUTE_MS);
+  assert.equal(new Set(cluster.regions.map((region) => cluster.leaderOf(region))).size, 2);
+  assert.equal(cluster.instructions, 2);
+});
+
+test('a split that lowers the throughput is undone, and tried again only after an hour', async () => {
+  const cluster = await measured(SATURATED);
+  const reaches = (regions: number, minutes: number) =>
+    cluster.world.run(minutes * MINUTE_MS, () => cluster.regions.length === regions);
+  assert.ok(await reaches(2, 1));
+  load(cluster, 70, 0);
+  assert.ok(await reaches(1, 2));
+  load(cluster, 100, 0);
+  assert.ok(!(await reaches(2, 58)));
+  assert.match(await cluster.why(), /did not help/);
+  assert.ok(await reaches(2, 4));
 });

@@ -2,6 +2,7 @@
 
 import { type Key, MIN_KEY, type PeerId, type RegionId, type StoreId } from '../../../base/index.ts';
 import type { PeerDescriptor, PeerRole, Region, RegionHeartbeat, StoreDescriptor } from '../../../pd/index.ts';
+import type { StoreActivity } from '../../../pd/protocol/activity.ts';
 
 export function aStore(id: number, changes: Partial<StoreDescriptor> = {}): StoreDescriptor {
   return {
@@ -56,4 +57,11 @@ export function aHeartbeat(region: Region, changes: Partial<RegionHeartbeat> = {
     keysRead: 0,
     ...changes,
   };
+}
+
+/** Returns the report of a store that was idle for ten seconds, with changes. */
+export function anActivity(changes: Partial<StoreActivity> = {}): StoreActivity {
+  const counts = { servedRequests: 0, gatewayRequests: 0, activeSeconds: 0 };
+  const lists = { demand: new Map(), usedRegions: [], commitLinks: [] };
+  return { intervalMs: 10_000, cpu: { busy: 0.1, idleCores: 2 }, ...counts, ...lists, ...changes };
 }

@@ -6,7 +6,7 @@
 
 import assert from 'node:assert/strict';
 import type { Env, Key, PeerId, RegionId, StoreId } from '../../../base/index.ts';
-import type { Flow, RegionFlow, StoreFlow, StoreHeartbeat } from '../../../pd/index.ts';
+import type { Flow, RegionFlow, StoreActivity, StoreFlow, StoreHeartbeat } from '../../../pd/index.ts';
 import {
   LocalPdClient,
   type PeerChange,
@@ -44,6 +44,8 @@ export class SyntheticCluster {
   readonly reports = new Map<number, Partial<StoreHeartbeat>>();
   /** Returns a region's traffic in the ten seconds between two store heartbeats. */
   flowOf: ((region: Region) => RegionFlow) | undefined;
+  /** Returns a store's activity in those ten seconds. */
+  activityOf: ((storeId: number) => StoreActivity) | undefined;
   instructions = 0;
   moves = 0;
 
@@ -125,6 +127,12 @@ export class SyntheticCluster {
     return [...this.#regions.values()].map(({ region }) => region);
   }
 
+  /** Returns what `shoal ctl why` says about the regions. */
+  async why(regions = this.regions): Promise<string> {
+    const asked = regions.map(({ regionId }) => this.driver.admin.ask({ kind: 'why-region', regionId }));
+    return JSON.stringify(await this.world.settle(Promise.all(asked)));
+  }
+
   leadersOn(storeId: number): number {
     return [...this.#regions.values()].filter(({ leaderStore }) => leaderStore === storeId).length;
   }
@@ -156,6 +164,7 @@ export class SyntheticCluster {
         isBusy: false,
         slowScore: this.slowScores.get(id) ?? 1,
         flow: this.#flowOn(id),
+        activity: this.activityOf?.(id),
         ...this.reports.get(id),
       });
     }

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Key, SeededRandom } from '../../../../base/index.ts';
 import { LOAD_KEYS } from '../../../../pd/index.ts';
-import { LoadSampler, loadKeysOf } from '../../../../tikv-lite/raftstore/load-sampler.ts';
+import { LoadSampler, loadKeysOf, spanningWritesOf } from '../../../../tikv-lite/raftstore/load-sampler.ts';
 import { regionKeyOf } from '../../../../tikv-lite/raftstore/region-keys.ts';
 
 function rowKey(i: number): Key {
@@ -54,5 +54,15 @@ test('no keys are reported for one key, increasing keys, or commits that a split
   assert.deepEqual(
     keysAfter(1000, (sampler, _, any) => commit(sampler, [`index${any}`, rowKey(any)])),
     [],
+  );
+});
+
+test('only writes with keys on both sides of a split key count as spanning it', () => {
+  const sampler = new LoadSampler();
+  for (let i = 0; i < 100; i++) commit(sampler, [rowKey(1), rowKey(5)]);
+  const samples = sampler.take();
+  assert.deepEqual(
+    [1, 5, 6].map((i) => spanningWritesOf(samples, regionKeyOf(rowKey(i)))),
+    [0, 1, 0],
   );
 });

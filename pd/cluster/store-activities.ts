@@ -1,0 +1,48 @@
+/** The last two activity reports of each store. A decision that needs a steady condition requires it in both. */
+
+import type { RegionId, StoreId } from '../../base/index.ts';
+import type { StoreActivity } from '../protocol/activity.ts';
+
+/** A heartbeat that was sent early, because of a trouble, covers too little time for its rates to count. */
+const MIN_INTERVAL_MS = 3000;
+/** A report outlasts one lost heartbeat. */
+const VALID_MS = 25_000;
+
+export interface RecentActivity {
+  readonly last: StoreActivity;
+  readonly previous: StoreActivity | undefined;
+  readonly heardAtMs: number;
+}
+
+export class StoreActivities {
+  readonly #recent = new Map<StoreId, RecentActivity>();
+  readonly #used = new Map<StoreId, { readonly regions: ReadonlySet<RegionId>; readonly heardAtMs: number }>();
+
+  get recent(): ReadonlyMap<StoreId, RecentActivity> {
+    return this.#recent;
+  }
+
+  /** Records a report, and returns whether its rates count. */
+  heard(storeId: StoreId, last: StoreActivity, heardAtMs: number): boolean {
+    if (last.usedRegions.length === 0) this.#used.delete(storeId);
+    else this.#used.set(storeId, { regions: new Set(last.usedRegions), heardAtMs });
+    if (last.intervalMs < MIN_INTERVAL_MS) return false;
+    this.#recent.set(storeId, { last, previous: this.#recent.get(storeId)?.last, heardAtMs });
+    return true;
+  }
+
+  /** Forgets the stores that have fallen silent. */
+  expire(nowMs: number): void {
+    for (const reports of [this.#recent, this.#used])
+      for (const [storeId, { heardAtMs }] of reports) if (nowMs - heardAtMs > VALID_MS) reports.delete(storeId);
+  }
+
+  /** Returns whether the clients of the store's node have used the region lately. */
+  isUsedOn(storeId: StoreId, regionId: RegionId): boolean {
+    return this.#used.get(storeId)?.regions.has(regionId) === true;
+  }
+
+  isUsedOnAnyNode(regionId: RegionId): boolean {
+    return [...this.#used.values()].some(({ regions }) => regions.has(regionId));
+  }
+}

@@ -1,0 +1,59 @@
+/**
+ * Decides which leaders a node may claim for its clients.
+ *
+ * A node is judged when its report arrives, by the lower of its last two reports against the last report of each other
+ * node. Those were sent between its own two. So a load that starts or stops on all nodes at once never makes one of them
+ * look dominant, although they report at different times.
+ */
+
+import type { RegionId, StoreId } from '../../../base/index.ts';
+import type { StoreActivities } from '../../cluster/store-activities.ts';
+import type { StoreActivity } from '../../protocol/activity.ts';
+
+/** A node must make this many times the requests of all others together. */
+const DOMINANCE = 3;
+/** A load is steady after this many active seconds in two reports, at least half of them in the last. */
+const STEADY_SECONDS = 10;
+/** Below this many requests per second, a node's share of the requests for one region is mostly chance. */
+const SIGNIFICANT_RATE = 5;
+
+export interface Claims {
+  /** True if the node makes most requests of the whole cluster, and should therefore lead PD. */
+  readonly isMain: boolean;
+  /** The node's requests per second for each region that it claims. */
+  readonly regions: ReadonlyMap<RegionId, number>;
+}
+
+const NO_CLAIMS: Claims = { isMain: false, regions: new Map() };
+
+type Count = (report: StoreActivity) => number;
+
+function rateOf(reports: readonly StoreActivity[], count: Count): number {
+  return reports.reduce((sum, report) => sum + (1000 * count(report)) / report.intervalMs, 0);
+}
+
+/** Returns the claims of the node whose report has just arrived. */
+export function claimsOf({ recent }: StoreActivities, storeId: StoreId): Claims {
+  const { last, previous } = recent.get(storeId) ?? {};
+  if (last === undefined || previous === undefined) return NO_CLAIMS;
+  if (last.activeSeconds < Math.max(STEADY_SECONDS / 2, STEADY_SECONDS - previous.activeSeconds)) return NO_CLAIMS;
+  const others = [...recent].flatMap(([id, other]) => (id === storeId ? [] : [other.last]));
+  const withClients = others.filter(({ activeSeconds }) => activeSeconds >= STEADY_SECONDS / 2);
+  const steadyRate = (count: Count): number => Math.min(rateOf([last], count), rateOf([previous], count));
+  const all: Count = ({ gatewayRequests }) => gatewayRequests;
+  // Separate gateways send no reports. They made at least the requests that the nodes do not account for.
+  const separate = rateOf([last, ...others], (report) => report.servedRequests - report.gatewayRequests);
+  if (separate > rateOf([last], all)) return NO_CLAIMS;
+  const isMain = steadyRate(all) >= DOMINANCE * rateOf(others, all);
+  const regions = new Map<RegionId, number>();
+  for (const regionId of last.demand.keys()) {
+    const inRegion: Count = ({ demand }) => demand.get(regionId) ?? 0;
+    const rate = steadyRate(inRegion);
+    // The main node also gets the regions that it uses rarely, or that the background tasks of all nodes read.
+    const isClaimed = isMain
+      ? rate > 0 && rateOf(withClients, inRegion) < Math.max(rate, SIGNIFICANT_RATE / 2)
+      : rate >= Math.max(SIGNIFICANT_RATE, DOMINANCE * rateOf(others, inRegion));
+    if (isClaimed) regions.set(regionId, rate);
+  }
+  return { isMain, regions };
+}

@@ -1,0 +1,54 @@
+/** Explains, for `shoal ctl why`, where leader affinity wants a leader and what keeps it from moving there. */
+
+import type { StoreId } from '../../../base/index.ts';
+import type { RegionInfo } from '../../cluster/region-info.ts';
+import type { ClusterView } from '../cluster-view.ts';
+import type { Asked, Reason } from '../explain-region.ts';
+import { type HomeObstacle, obstacleToHome } from '../schedulers/leader-affinity.ts';
+import { durationText } from '../settings.ts';
+import { whyAffinityIsOff } from './leader-homes.ts';
+
+const CAUSES = {
+  clients: 'the clients of that node use it',
+  commits: 'it commits together with regions that are led there',
+  unreported: 'that store has sent no heartbeat to this PD leader yet',
+} as const;
+
+const OBSTACLES: Readonly<Record<Exclude<HomeObstacle, 'cooldown'>, string>> = {
+  unfit: 'that store gets no leaders now',
+  'no-room': 'that store is too busy with the requests of other processes',
+  replica: 'its replica there lags behind, or the placement rules do not let it lead',
+  'no-replica': 'it has no replica there, and has too few requests for one or cannot get one now',
+  'split-lately': 'it has just been split',
+};
+
+function say(verdict: Reason['verdict'], text: string): readonly Reason[] {
+  return [{ about: 'leader', verdict, text }];
+}
+
+export function explainAffinity({ view, operators }: Asked, info: RegionInfo): readonly Reason[] {
+  const { homes, config, nowMs } = view;
+  if (homes === undefined) return [];
+  const home = homes.homeOf(info.region.regionId);
+  if (home === undefined || home.storeId === info.leader?.storeId) {
+    const hold = homes.holdOn(view, info);
+    return hold === undefined ? [] : say('fine', `stays on store ${info.leader?.storeId}, because ${CAUSES[hold]}`);
+  }
+  const wish = `belongs on store ${home.storeId}, because ${CAUSES[home.affinity]}`;
+  const off = whyAffinityIsOff(config);
+  if (off !== undefined) return say('forbidden', `${wish}, but ${off}`);
+  const obstacle = obstacleToHome(view, operators, info, home);
+  if (obstacle === undefined) return say('next', wish);
+  if (obstacle !== 'cooldown') return say('waiting', `${wish}, but ${OBSTACLES[obstacle]}`);
+  const left = durationText(homes.cooldownMs(info.region.regionId, home.affinity, nowMs));
+  return say('waiting', `${wish}, but it was placed recently and stays for another ${left}`);
+}
+
+/** Returns no reasons for a store that is not part of a node. */
+export function demandOfStore({ activities, homes }: ClusterView, storeId: StoreId): readonly Reason[] {
+  const last = activities?.recent.get(storeId)?.last;
+  if (last === undefined || last.gatewayRequests === 0) return [];
+  const rate = `its node makes ${Math.round((1000 * last.gatewayRequests) / last.intervalMs)} requests a second`;
+  if (homes?.mainNode === storeId) return say('fine', `${rate}, most of the cluster's, so PD's leader belongs there`);
+  return say('fine', `${rate}; PD's leader follows only a steady load of three quarters of all requests`);
+}

@@ -1,0 +1,121 @@
+/**
+ * The state of leader affinity. A region's home is the store on which its leader is cheapest: the node whose clients use
+ * it, or else the store that leads the regions with which it commits.
+ *
+ * A leader moves to its home only while the load lasts, but the balancing schedulers leave it there for much longer.
+ */
+
+import { LruCache, type RegionId, type StoreId } from '../../../base/index.ts';
+import type { RegionInfo } from '../../cluster/region-info.ts';
+import { type ClusterView, mayLead } from '../cluster-view.ts';
+import type { ScheduleConfig } from '../config.ts';
+import type { Claims } from './client-demand.ts';
+import { placeCommitGroups } from './commit-groups.ts';
+
+export type Affinity = 'clients' | 'commits';
+
+export interface Home {
+  readonly storeId: StoreId;
+  readonly affinity: Affinity;
+}
+
+/** The time for which each kind of affinity leaves a leader alone, by the cause of its last move. */
+const COOLDOWN_MS = {
+  affinity: { clients: 30_000, commits: 60_000 },
+  admin: { clients: 15_000, commits: 600_000 },
+  relief: { clients: 600_000, commits: 600_000 },
+} as const;
+
+export type MoveCause = keyof typeof COOLDOWN_MS;
+
+/** Claims last until the node's next report is overdue. */
+const CLAIM_MS = 12_000;
+/** The interval at which commit groups are placed, in which every store reports once. */
+const ROUND_MS = 10_000;
+/** A group's leaders stay together for this long after their last commits. */
+const GROUP_HOLD_MS = 600_000;
+/** A region that is forgotten may be moved earlier. */
+const MAX_REGIONS = 100_000;
+
+/** Returns the setting that turns leader affinity off. An administrator who pauses balance-leader wants leaders to stay. */
+export function whyAffinityIsOff({ pausedSchedulers, leaderScheduleLimit }: ScheduleConfig): string | undefined {
+  const paused = pausedSchedulers.find((name) => name === 'leader-affinity' || name === 'balance-leader');
+  if (paused !== undefined) return `${paused} is paused`;
+  return leaderScheduleLimit === 0 ? 'leader-schedule-limit is 0' : undefined;
+}
+
+export class LeaderHomes {
+  readonly #claims = new Map<StoreId, Claims & { readonly atMs: number }>();
+  /** The store of each region's commit group, and the round that last chose it. */
+  readonly #groups = new LruCache<RegionId, { readonly storeId: StoreId; readonly atMs: number }>(MAX_REGIONS);
+  /** The regions for which the last two rounds chose the same store. */
+  readonly #gathering = new Map<RegionId, StoreId>();
+  readonly #moves = new LruCache<RegionId, { readonly cause: MoveCause; readonly atMs: number }>(MAX_REGIONS);
+  #roundAtMs = Number.NEGATIVE_INFINITY;
+
+  claimed(storeId: StoreId, claims: Claims, atMs: number): void {
+    if (claims.regions.size === 0) this.#claims.delete(storeId);
+    else this.#claims.set(storeId, { ...claims, atMs });
+  }
+
+  moved(regionId: RegionId, cause: MoveCause, atMs: number): void {
+    this.#moves.set(regionId, { cause, atMs });
+  }
+
+  tick(view: ClusterView): void {
+    const { nowMs } = view;
+    for (const [storeId, { atMs }] of this.#claims) if (nowMs - atMs > CLAIM_MS) this.#claims.delete(storeId);
+    if (nowMs - this.#roundAtMs < ROUND_MS) return;
+    this.#gathering.clear();
+    for (const [regionId, storeId] of placeCommitGroups(view)) {
+      const known = this.#groups.get(regionId);
+      if (known?.storeId === storeId && known.atMs === this.#roundAtMs) this.#gathering.set(regionId, storeId);
+      this.#groups.set(regionId, { storeId, atMs: nowMs });
+    }
+    this.#roundAtMs = nowMs;
+  }
+
+  /** The node that makes most requests of the cluster. */
+  get mainNode(): StoreId | undefined {
+    return [...this.#claims].find(([, { isMain }]) => isMain)?.[0];
+  }
+
+  /** Returns the node that claims the region, and its requests per second. */
+  claimOn(regionId: RegionId): { readonly storeId: StoreId; readonly rate: number } | undefined {
+    for (const [storeId, { regions }] of this.#claims) {
+      const rate = regions.get(regionId);
+      if (rate !== undefined) return { storeId, rate };
+    }
+    return undefined;
+  }
+
+  /** Yields the regions that have a home under the present load. */
+  *regions(): Generator<RegionId> {
+    for (const { regions } of this.#claims.values()) yield* regions.keys();
+    yield* this.#gathering.keys();
+  }
+
+  homeOf(regionId: RegionId): Home | undefined {
+    const claim = this.claimOn(regionId);
+    if (claim !== undefined) return { storeId: claim.storeId, affinity: 'clients' };
+    const storeId = this.#gathering.get(regionId);
+    return storeId === undefined ? undefined : { storeId, affinity: 'commits' };
+  }
+
+  /** Returns the time until the leader may move to its home, or 0. */
+  cooldownMs(regionId: RegionId, affinity: Affinity, nowMs: number): number {
+    const move = this.#moves.entries.get(regionId);
+    return move === undefined ? 0 : Math.max(0, move.atMs + COOLDOWN_MS[move.cause][affinity] - nowMs);
+  }
+
+  /** Returns why balancing must leave the leader where it is. A new PD leader cannot tell before the store reports. */
+  holdOn(view: ClusterView, { region: { regionId }, leader }: RegionInfo): Affinity | 'unreported' | undefined {
+    const store = leader && view.stores.get(leader.storeId);
+    if (store === undefined || whyAffinityIsOff(view.config) !== undefined) return undefined;
+    const { storeId } = store.store;
+    if (store.heartbeat === undefined) return mayLead(view, store) ? 'unreported' : undefined;
+    if (view.activities?.isUsedOn(storeId, regionId) === true) return 'clients';
+    const group = this.#groups.entries.get(regionId);
+    return group?.storeId === storeId && view.nowMs - group.atMs < GROUP_HOLD_MS ? 'commits' : undefined;
+  }
+}

@@ -1,0 +1,101 @@
+/**
+ * The leader-affinity scheduler: transfers leaders to their homes (`affinity/leader-homes.ts`). If the node whose clients
+ * use a region has no replica of it, it moves one there.
+ */
+
+import type { StoreId } from '../../../base/index.ts';
+import { peerOnStore, type RegionInfo } from '../../cluster/region-info.ts';
+import { type Home, whyAffinityIsOff } from '../affinity/leader-homes.ts';
+import { type ClusterView, isRecentlySplit, mayLead } from '../cluster-view.ts';
+import type { OperatorPlan } from '../operator.ts';
+import type { OperatorController } from '../operator-controller.ts';
+import { possibleLeaders } from '../possible-leaders.ts';
+import { cpuOf, roomLimit, servesOwnClients } from '../saturation.ts';
+import { canTakePeer } from '../scores.ts';
+import { isMovable, isValidMove, planMove } from './balance-region.ts';
+
+/** Fewer requests per second do not justify copying a region. */
+const MIN_COPY_RATE = 1;
+const DESCRIPTIONS = { clients: 'follow-clients', commits: 'gather-leaders' } as const;
+
+export function* leaderAffinity(view: ClusterView, operators: OperatorController): Generator<OperatorPlan> {
+  for (const { info, from, home } of awayFromHome(view)) {
+    const { regionId } = info.region;
+    if (operators.has(regionId) || obstacleToHome(view, operators, info, home) !== undefined) continue;
+    const [to, description] = [home.storeId, DESCRIPTIONS[home.affinity]];
+    if (peerOnStore(info.region, to) !== undefined) {
+      yield { regionId, kind: 'leader', description, steps: [{ kind: 'transfer-leader', to }] };
+      continue;
+    }
+    const plan = planMove(view, info, { from, to, leads: true });
+    if (plan !== undefined) yield { ...plan, description };
+  }
+}
+
+/**
+ * Returns the node that should lead PD. PD moves after the regions' leaders, and not during other operators, because its
+ * next leader knows neither the claims nor the operators.
+ */
+export function homeOfPd(view: ClusterView, operators: OperatorController): StoreId | undefined {
+  const storeId = view.homes?.mainNode;
+  if (storeId === undefined || whyAffinityIsOff(view.config) !== undefined) return undefined;
+  if (obstacleAt(view, storeId) !== undefined || operators.running.length > 0) return undefined;
+  for (const { info, home } of awayFromHome(view)) {
+    const obstacle = obstacleToHome(view, operators, info, home);
+    if (home.storeId === storeId && obstacle !== 'replica' && obstacle !== 'no-replica') return undefined;
+  }
+  return storeId;
+}
+
+interface AwayLeader {
+  readonly info: RegionInfo;
+  readonly from: StoreId;
+  readonly home: Home;
+}
+
+function* awayFromHome({ homes, regions, config }: ClusterView): Generator<AwayLeader> {
+  if (homes === undefined || whyAffinityIsOff(config) !== undefined) return;
+  for (const regionId of homes.regions()) {
+    const [info, home] = [regions.get(regionId), homes.homeOf(regionId)];
+    if (info?.leader === undefined || !info.isHeard || home === undefined) continue;
+    if (info.leader.storeId !== home.storeId) yield { info, from: info.leader.storeId, home };
+  }
+}
+
+/** The reason why a leader does not move to its home now. */
+export type HomeObstacle = 'unfit' | 'no-room' | 'replica' | 'no-replica' | 'split-lately' | 'cooldown';
+
+export function obstacleToHome(
+  view: ClusterView,
+  operators: OperatorController,
+  info: RegionInfo,
+  { storeId, affinity }: Home,
+): HomeObstacle | undefined {
+  const { regionId } = info.region;
+  const obstacle = obstacleAt(view, storeId);
+  if (obstacle !== undefined) return obstacle;
+  if (peerOnStore(info.region, storeId) === undefined) {
+    if (!mayCopy(view, operators, info, storeId)) return 'no-replica';
+  } else if (!possibleLeaders(view, info).includes(storeId)) return 'replica';
+  if (isRecentlySplit(view, regionId)) return 'split-lately';
+  return (view.homes?.cooldownMs(regionId, affinity, view.nowMs) ?? 0) > 0 ? 'cooldown' : undefined;
+}
+
+/** A node that is busy with its own clients needs no room, because leading their regions saves it work. */
+function obstacleAt(view: ClusterView, storeId: StoreId): 'unfit' | 'no-room' | undefined {
+  const store = view.stores.get(storeId);
+  if (store === undefined || !mayLead(view, store)) return 'unfit';
+  const isFull = (cpuOf(view, storeId)?.busy ?? 0) > roomLimit(view);
+  return isFull && !servesOwnClients(view, storeId) ? 'no-room' : undefined;
+}
+
+function mayCopy(view: ClusterView, operators: OperatorController, info: RegionInfo, to: StoreId): boolean {
+  const { config, homes, stores } = view;
+  const [from, store] = [info.leader?.storeId, stores.get(to)];
+  if (from === undefined || store === undefined) return false;
+  if ((homes?.claimOn(info.region.regionId)?.rate ?? 0) < MIN_COPY_RATE) return false;
+  if (config.pausedSchedulers.includes('balance-region')) return false;
+  if (operators.count('region') >= config.regionScheduleLimit || !operators.admitsStore('remove', from, view))
+    return false;
+  return isMovable(view, info, operators) && isValidMove(view, info, from, to) && canTakePeer(view, store, operators);
+}

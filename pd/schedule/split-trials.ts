@@ -1,0 +1,120 @@
+/**
+ * The costs and results of load-based splits. A split must promise a gain, and is then on trial: PD compares the
+ * throughput before and after it, merges the halves again if it did not help, and leaves that range alone for an hour.
+ */
+
+import type { Key, KeyRange } from '../../base/index.ts';
+import { type FlowKind, type HotRegion, leaderWork } from '../cluster/hot-regions.ts';
+import type { RegionInfo } from '../cluster/region-info.ts';
+import { loadOfWrite } from '../protocol/load.ts';
+import { hasRuleBoundaryBetween, type MergePlan, obstacleToMerge, planMerge } from './checkers/merge-checker.ts';
+import type { ClusterView } from './cluster-view.ts';
+import type { OperatorPlan } from './operator.ts';
+import type { OperatorController } from './operator-controller.ts';
+import { isSaturated } from './saturation.ts';
+
+/** In this time, one half moves to another store and the decaying rates reach their new level. */
+const TRIAL_MS = 90_000;
+const RETRY_MS = 3_600_000;
+/** A smaller change of the throughput counts as none. */
+const MARGIN = 0.05;
+/** No region is split for load while this many trials are running or have failed lately. */
+const MAX_TRIALS = 1000;
+const MAX_PARTS = 64;
+/**
+ * A store that led one write of a transaction leads two and follows two once the transaction spans both halves. A leader
+ * pays for a write twice, so the cost rises from 2 to 6.
+ */
+const EXTRA_WRITES = 4;
+/** A two-phase commit also writes and deletes a lock for each key. */
+const EXTRA_KEYS = 2;
+
+/** Returns whether the load that a store loses with half of a region exceeds that of the extra two-phase commits. */
+export function splitPays(region: HotRegion): boolean {
+  return leaderWork(region) / 2 > loadOfWrite(EXTRA_WRITES * region.spanningWrites * region.write.requests, 0, 0);
+}
+
+export interface SplitTrial {
+  readonly range: KeyRange;
+  readonly key: Key;
+  /** Throughput is measured in keys of this kind, because a split increases the number of requests by itself. */
+  readonly measure: FlowKind;
+  /** The keys per second that the halves have if the throughput stays the same. */
+  readonly baseline: number;
+  state: 'running' | 'undoing' | 'undone';
+  /** The end of a running trial, or else the time from which the range may be split again. */
+  untilMs: number;
+}
+
+export class SplitTrials {
+  readonly #trials = new Set<SplitTrial>();
+
+  /** Returns a trial that overlaps the range. */
+  find({ start, end }: KeyRange): Readonly<SplitTrial> | undefined {
+    return [...this.#trials].find(
+      ({ range }) => (end === undefined || range.start < end) && (range.end === undefined || start < range.end),
+    );
+  }
+
+  admits(range: KeyRange): boolean {
+    return this.#trials.size < MAX_TRIALS && this.find(range) === undefined;
+  }
+
+  /** Begins a trial if the operator splits a region of a saturated store. */
+  operatorStarted(view: ClusterView, { regionId, steps: [step] }: OperatorPlan): void {
+    const key = step?.kind === 'split' ? step.keys[0] : undefined;
+    if (key === undefined) return;
+    const [region, range] = [view.hot?.get(regionId), view.regions.get(regionId)?.region.range];
+    if (region?.leader === undefined || range === undefined || !isSaturated(view, region.leader)) return;
+    const measure = region.read.keys >= region.write.keys ? 'read' : 'write';
+    // The decaying rate lags behind a load that has just begun.
+    const keys = Math.max(region[measure].keys, region.latest[measure].keys);
+    const baseline = measure === 'read' ? keys : keys * (1 + EXTRA_KEYS * region.spanningWrites);
+    this.#trials.add({ range, key, measure, baseline, state: 'running', untilMs: view.nowMs + TRIAL_MS });
+  }
+
+  /** Judges the trials that have ended, and yields the merges that undo the failed ones. */
+  *review(view: ClusterView, operators: OperatorController): Generator<MergePlan> {
+    for (const trial of this.#trials) {
+      if (view.nowMs >= trial.untilMs) this.#end(trial, view);
+      if (trial.state !== 'undoing') continue;
+      const halves = halvesOf(view, trial);
+      if (halves === undefined) trial.state = 'undone';
+      const merge = halves && planUndo(view, operators, halves);
+      if (merge !== undefined) yield merge;
+    }
+  }
+
+  #end(trial: SplitTrial, view: ClusterView): void {
+    const wasSplit = view.regions.find(trial.key)?.region.range.start === trial.key;
+    if (trial.state === 'running' && wasSplit && !hasHelped(view, trial)) {
+      trial.state = 'undoing';
+      trial.untilMs = view.nowMs + RETRY_MS;
+    } else this.#trials.delete(trial);
+  }
+}
+
+/** A split has helped if the throughput rose, or if it stayed the same and no longer saturates a store. */
+function hasHelped(view: ClusterView, { range, measure, baseline }: SplitTrial): boolean {
+  const parts = view.regions.scan(range, MAX_PARTS);
+  const keys = parts.reduce((sum, { region }) => sum + (view.hot?.get(region.regionId)?.[measure].keys ?? 0), 0);
+  const leaders = new Set(parts.flatMap(({ leader }) => leader?.storeId ?? []));
+  const isRelieved = ![...leaders].some((storeId) => isSaturated(view, storeId));
+  return leaders.size > 1 && keys >= baseline * (isRelieved ? 1 - MARGIN : 1 + MARGIN);
+}
+
+type Halves = readonly [left: RegionInfo, right: RegionInfo];
+
+/** Returns undefined once the halves have been merged or split further. */
+function halvesOf({ regions }: ClusterView, { range, key }: SplitTrial): Halves | undefined {
+  const [left, right] = [regions.find(range.start), regions.find(key)];
+  if (left?.region.range.start !== range.start || left.region.range.end !== key) return undefined;
+  return right !== undefined && right.region.range.end === range.end ? [left, right] : undefined;
+}
+
+/** Unlike an ordinary merge, this one accepts regions that are hot, large or new. */
+function planUndo(view: ClusterView, operators: OperatorController, halves: Halves): MergePlan | undefined {
+  const cold = { ...view, hot: undefined };
+  if (halves.some((half) => obstacleToMerge(cold, half, operators, new Map()) !== undefined)) return undefined;
+  return hasRuleBoundaryBetween(view, ...halves) ? undefined : planMerge(view, ...halves, 'undo-hot-split');
+}

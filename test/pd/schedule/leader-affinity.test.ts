@@ -1,0 +1,168 @@
+/** Leaders follow the clients of nodes and gather by their commits, on a synthetic cluster with the stores' real meters. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { RegionId, StoreId } from '../../../base/index.ts';
+import { pdpb } from '../../../base/rpc/index.ts';
+import { StoreActivities } from '../../../pd/cluster/store-activities.ts';
+import type { ScheduleConfig } from '../../../pd/index.ts';
+import { activityFromProto, activityToProto } from '../../../pd/rpc/convert-activity.ts';
+import { claimsOf } from '../../../pd/schedule/affinity/client-demand.ts';
+import { ActivityMeter } from '../../../tikv-lite/txn/activity-meter.ts';
+import { SimulatedWorld } from '../../simulation/env/index.ts';
+import { anActivity, aStore } from '../support/fixtures.ts';
+import { SyntheticCluster } from '../support/synthetic-cluster.ts';
+
+interface Load {
+  /** Returns a node's requests per second for the region at an index. */
+  requests: (storeId: number, at: number) => number;
+  /** The number of regions, from the first, that commit together. */
+  together: number;
+  /** The requests per second that each store gets from separate gateways. */
+  separate: number;
+  busy: number;
+}
+
+/** Starts 30 regions with evenly spread leaders. The background tasks of every node read the first. */
+async function start(initial: Partial<Load>, schedule: Partial<ScheduleConfig> = {}, stores = 3) {
+  const world = new SimulatedWorld(1);
+  const cluster = await SyntheticCluster.make(world, stores, schedule);
+  cluster.spread(30, (at) => [0, 1, 2].map((n) => 1 + ((at + n) % stores)));
+  const load: Load = { requests: () => 0, together: 0, separate: 0, busy: 0.1, ...initial };
+  const { clock } = world.machine('stores');
+  let times = { loopMs: 0, idleMs: 0 };
+  const meters = Array.from({ length: stores }, () => new ActivityMeter(clock, { cpuTimes: () => times }));
+  const second = (): void => {
+    times = { loopMs: times.loopMs + 1000 * load.busy, idleMs: times.idleMs + 1000 };
+    const { regions } = cluster;
+    for (const [index, meter] of meters.entries()) {
+      for (const [at, region] of regions.entries()) {
+        for (let n = load.requests(index + 1, at) + (at === 0 ? 4 : 0); n > 0; n--) meter.noteDemand(region.regionId);
+        if (at === 0 || at >= load.together || cluster.leaderOf(region) !== index + 1) continue;
+        for (let n = 0; n < 3; n++) meter.noteSharedCommit(region.regionId, regions[at - 1]!.range.start);
+      }
+      for (let n = 0; n < load.separate; n++) meter.noteServed();
+      meter.tick();
+    }
+    world.queue.schedule(1000, second);
+  };
+  world.queue.schedule(500, second);
+  cluster.activityOf = (storeId) => {
+    const bytes = pdpb.StoreActivity.encode(activityToProto(meters[storeId - 1]!.take())).finish();
+    return activityFromProto(pdpb.StoreActivity.decode(bytes));
+  };
+  const leaders = (count = 30): number[] => cluster.regions.slice(0, count).map((region) => cluster.leaderOf(region));
+  return { cluster, load, leaders, run: (seconds: number) => world.run(1000 * seconds) };
+}
+
+const clientsOn =
+  (node: number): Load['requests'] =>
+  (storeId, at) =>
+    storeId === node && at > 0 ? 3 : 0;
+
+test('all leaders move to the node with the clients after two reports, and stay when the load pauses', async () => {
+  const { cluster, load, run } = await start({ requests: clientsOn(2) });
+  await run(22);
+  assert.equal(cluster.leadersOn(2), 30);
+  assert.equal(cluster.driver.admin.pdHome, aStore(2).address);
+  load.requests = () => 0;
+  await run(300);
+  assert.equal(cluster.instructions, 20);
+  assert.match(await cluster.why(), /stays on store 2, because the clients/);
+});
+
+test('leaders follow clients that move to another node only after the cooldown', async () => {
+  const { cluster, load, run } = await start({ requests: clientsOn(2) });
+  await run(21);
+  load.requests = clientsOn(3);
+  await run(22);
+  assert.match(await cluster.why(), /belongs on store 3.*placed recently/);
+  assert.equal(cluster.driver.admin.pdHome, undefined);
+  await run(10);
+  assert.equal(cluster.leadersOn(3), 30);
+});
+
+const STILL: Readonly<Record<string, readonly [Partial<Load>, Partial<ScheduleConfig>?]>> = {
+  'there is only background traffic': [{}],
+  'clients are spread about evenly': [{ requests: (storeId) => 6 + 2 * storeId, together: 30 }],
+  'separate gateways make most requests': [{ requests: clientsOn(2), separate: 200 }],
+  'leader-affinity is paused': [{ requests: clientsOn(2) }, { pausedSchedulers: ['leader-affinity'] }],
+  'balance-leader is paused': [{ requests: clientsOn(2) }, { pausedSchedulers: ['balance-leader'] }],
+  'no store has room for the regions that commit together': [{ together: 30, busy: 0.5 }],
+};
+
+for (const [condition, [load, schedule]] of Object.entries(STILL)) {
+  test(`no leader moves if ${condition}`, async () => {
+    const { cluster, run } = await start(load, schedule);
+    await run(60);
+    assert.deepEqual([cluster.instructions, cluster.driver.admin.pdHome], [0, undefined]);
+  });
+}
+
+test('a short burst of requests moves no leader', async () => {
+  const { cluster, load, run } = await start({});
+  await run(7);
+  load.requests = clientsOn(2);
+  await run(6);
+  load.requests = () => 0;
+  await run(30);
+  assert.equal(cluster.instructions, 0);
+});
+
+test('nodes whose clients use different regions each get their own', async () => {
+  const ownerOf = (at: number): number => (at < 20 ? 1 : 3);
+  const { leaders, run } = await start({ requests: (storeId, at) => (storeId === ownerOf(at) ? 30 : 0) });
+  await run(60);
+  assert.deepEqual(
+    leaders(),
+    leaders().map((_, at) => ownerOf(at)),
+  );
+});
+
+test('a node whose leaders are evicted gets none for its clients', async () => {
+  const { cluster, run } = await start({ requests: clientsOn(2) }, { evictLeaderStores: [2 as StoreId] });
+  await run(90);
+  assert.deepEqual([cluster.leadersOn(2), cluster.instructions, cluster.driver.admin.pdHome], [0, 10, undefined]);
+  assert.match(await cluster.why(), /gets no leaders now/);
+});
+
+test('one of five nodes gets replicas of the regions that its clients use, and keeps them', async () => {
+  const { cluster, run } = await start({ requests: clientsOn(2) }, {}, 5);
+  await run(90);
+  const { instructions } = cluster;
+  await run(120);
+  assert.deepEqual([cluster.leadersOn(2), cluster.instructions], [30, instructions]);
+});
+
+test('regions that commit together gather on one store, and stay apart for ten minutes after a scatter', async () => {
+  const { cluster, leaders, run } = await start({ together: 6 });
+  await run(40);
+  assert.equal(new Set(leaders(6)).size, 1);
+  assert.deepEqual(
+    [1, 2, 3].map((storeId) => cluster.leadersOn(storeId)),
+    [10, 10, 10],
+  );
+  assert.match(await cluster.why(), /commits together/);
+  await cluster.world.settle(
+    cluster.driver.scatterRegions(cluster.regions.slice(0, 6).map(({ regionId }) => regionId)),
+  );
+  await run(590);
+  assert.equal(new Set(leaders(6)).size, 3);
+  await run(30);
+  assert.equal(new Set(leaders(6)).size, 1);
+});
+
+test('an even load that starts and stops gives no claims to nodes that report at different times', () => {
+  for (let startS = 10; startS < 20; startS++) {
+    const activities = new StoreActivities();
+    for (let nowS = 0; nowS < 80; nowS++) {
+      const storeId = (nowS % 10) as StoreId;
+      if (storeId !== 1 && storeId !== 2) continue;
+      const activeSeconds = Math.max(0, Math.min(nowS, startS + 30) - Math.max(nowS - 10, startS));
+      const gatewayRequests = 1000 * activeSeconds + 20;
+      const demand = new Map([[1 as RegionId, gatewayRequests]]);
+      activities.heard(storeId, anActivity({ activeSeconds, gatewayRequests, demand }), 1000 * nowS);
+      assert.equal(claimsOf(activities, storeId).regions.size, 0);
+    }
+  }
+});
