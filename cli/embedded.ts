@@ -33,6 +33,7 @@ import { registerStoreMetrics } from './status/store-metrics.ts';
 function registerMetrics(metrics: Metrics, store: Store, storage: LocalStorage): void {
   exportMetric(metrics, 'shoal_txn_locks', () => storage.state.locks);
   exportMetric(metrics, 'shoal_txn_waiting', () => storage.state.waiting);
+  exportMetric(metrics, 'shoal_node_requests', () => new Map());
   registerStoreMetrics(metrics, store);
 }
 

@@ -95,6 +95,8 @@ export interface SqlFrontEndOptions extends Pick<SqlOptions, 'featureVersion' | 
   registerMetrics(metrics: Metrics, timestamps: ClockSkew): void;
   /** Throws if the process has failed and cannot serve until it is restarted. */
   checkHealth(): void;
+  /** Returns whether load balancers should prefer this server. By default, only a single server is preferred. */
+  readonly isPreferred?: () => boolean;
   /** Returns additional fields for `/status`. */
   status(): Readonly<Record<string, unknown>>;
 }
@@ -411,6 +413,7 @@ export async function openSqlFrontEnd(
         await options.storage.currentTs();
         await options.storage.getLatest(CATALOG_KEY);
       },
+      isPreferred: options.isPreferred ?? (() => options.isShared !== true),
       outageCause: () => options.storage.outageCause?.(),
       dashboard: async () => {
         const { Dashboard } = await import('./status/dashboard/dashboard.ts');

@@ -142,6 +142,7 @@ function gatewayOptions(
       metrics.include(source.metrics);
       membership.exportTo(metrics);
     },
+    isPreferred: () => membership.member?.driver !== undefined,
     checkHealth: () => {
       if (node.store.failure !== undefined) throw node.store.failure;
     },

@@ -169,6 +169,11 @@ export const METRICS = {
     ['sql'],
     'Requests to the store that failed immediately because the circuit breaker was open.',
   ),
+  shoal_node_requests: counterBy(
+    'store',
+    ['start'],
+    "The requests of a node's gateway to its own store (`local`) and to other stores (`remote`). A single server has none.",
+  ),
   shoal_coprocessor_requests: counterBy(
     'result',
     ['sql'],

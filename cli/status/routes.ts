@@ -1,7 +1,7 @@
-/** The HTTP routes of the status port: `/metrics`, `/status`, `/live`, `/health` and the page at `/`. */
+/** The HTTP routes of the status port: `/metrics`, `/status`, `/live`, `/health`, `/preferred` and the page at `/`. */
 
 import { getRequestListener } from '@hono/node-server';
-import { Hono } from 'hono';
+import { type Context, Hono } from 'hono';
 import { healthFailure } from './health/health-check.ts';
 import { processPage } from './process-page.ts';
 import type { Routes, StatusSource } from './status-server.ts';
@@ -30,10 +30,16 @@ export async function openRoutes(source: StatusSource): Promise<Routes> {
   app.get('/status', (context) => context.json(source.status()));
   // The liveness probe always succeeds, because a restart does not help a process that is waiting for other nodes.
   app.get('/live', (context) => context.json({ status: 'ok' }));
-  app.get('/health', async (context) => {
+  const health = async (context: Context): Promise<Response> => {
     const problem = await problemOf(source);
     return problem === undefined ? context.json({ status: 'ok' }) : context.json({ status: 'failing', problem }, 503);
-  });
+  };
+  app.get('/health', health);
+  const { isPreferred } = source;
+  if (isPreferred !== undefined)
+    app.get('/preferred', async (context) =>
+      isPreferred() ? health(context) : context.json({ status: 'standby' }, 503),
+    );
   const dashboard = await source.dashboard?.();
   if (dashboard !== undefined) dashboard.mount(app, () => problemOf(source));
   else app.get('/', async (context) => processPage(context, source.role, await problemOf(source)));

@@ -17,6 +17,8 @@ export interface StatusSource {
   status(): Readonly<Record<string, unknown>>;
   /** Checks the process's dependencies and rejects if one fails. A check that times out also counts as failed. */
   health(): Promise<void>;
+  /** Returns whether load balancers should prefer this process. Without it, there is no route `/preferred`. */
+  readonly isPreferred?: (() => boolean) | undefined;
   /** Returns what the process is waiting for, to explain a health check that has timed out. */
   readonly outageCause?: (() => string | undefined) | undefined;
   /** Loads the dashboard. Without one, `/` is a small page about this process. */
