@@ -12,6 +12,7 @@ import { memorySettings } from '../../../cli/memory-settings.ts';
 import { openPdPart, untilLeadingAlone } from '../../../cli/roles/pd.ts';
 import { RoleServer } from '../../../cli/roles/role-server.ts';
 import { openStorePart, type StorePart } from '../../../cli/roles/store.ts';
+import { parseInitialCluster } from '../../../pd/rpc/index.ts';
 import { freePorts } from '../../support/free-ports.ts';
 import { startRole } from '../../support/role-process.ts';
 
@@ -28,7 +29,8 @@ export async function openOwnNode(shortcuts: string, log: Logger, opened: Opened
   const given = configSchema.parse({ store: { addr, shortcuts, 'data-dir': directory } });
   const { config, memory } = memorySettings('start', given, realEnv.host, log);
   const server = await RoleServer.open({ env: realEnv, config, log, memory }, config.store, opened);
-  const { member } = await openPdPart(server, { ...config.pd, 'data-dir': join(parent, 'pd') }, opened);
+  const beginning = { kind: 'group', members: parseInitialCluster(`pd=${addr}`) } as const;
+  const { member } = await openPdPart(server, { name: 'pd', directory: join(parent, 'pd'), beginning }, opened);
   const ofStore = opened.add(new Opened(), (it) => it.close());
   await server.listen(opened);
   await untilLeadingAlone(realEnv, member);
