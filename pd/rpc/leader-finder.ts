@@ -48,6 +48,9 @@ const ASK_TIMEOUT_MS = 1000;
 const FIRST_ASK_TIMEOUT_MS = 3000;
 /** The polling interval while there is no leader. */
 const ASK_EVERY_MS = 50;
+/** A search that outlasts a normal election polls less often, because PD may be short of CPU. */
+const BACK_OFF_AFTER_MS = 2000;
+const BACKED_OFF_MS = 250;
 /** After this long without a leader, which is longer than a normal election, calls fail immediately. */
 const LOST_AFTER_MS = 4000;
 /** The polling interval while no member is reachable at startup. */
@@ -227,7 +230,8 @@ export class LeaderFinder {
     });
     while (!this.#isFound && !this.#isClosed) {
       for (const address of this.#addresses) this.#ask(this.#link(address), ASK_TIMEOUT_MS).catch(reportIfBug);
-      await within(this.#options.timers, ASK_EVERY_MS, found);
+      const isLong = this.#options.clock.monotonicMs() - this.#searchingSinceMs > BACK_OFF_AFTER_MS;
+      await within(this.#options.timers, isLong ? BACKED_OFF_MS : ASK_EVERY_MS, found);
     }
   }
 
