@@ -152,6 +152,7 @@ export class BinlogNode implements BinaryLog {
 
   /** Returns why another node should be asked for this log or file, or undefined if this one can respond. */
   whyUnavailable(name: string): string | undefined {
+    if (this.#isClosed) return 'it is stopping';
     if (this.#isCopying && !this.#hasLostHistory) return 'it has yet to copy missing files from another binlog node';
     return this.#sides.hasLost(name) ? `${name} is not being written` : undefined;
   }

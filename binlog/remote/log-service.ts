@@ -11,9 +11,18 @@ const MESSAGE_BYTES = 256 * 1024;
 
 export function addBinlogService(server: GrpcServer, log: BinaryLog & Pick<BinlogNode, 'whyUnavailable'>): void {
   /** UNAVAILABLE sends the caller to another node. Two new nodes would otherwise wait for each other's files. */
-  const ifAvailable = <T>(name: string, request: () => Promise<T>): Promise<T> => {
+  const requireAvailable = (name: string): void => {
     const reason = log.whyUnavailable(name);
-    return reason === undefined ? request() : Promise.reject(new RpcError('unavailable', reason));
+    if (reason !== undefined) throw new RpcError('unavailable', reason);
+  };
+  const ifAvailable = async <T>(name: string, request: () => Promise<T>): Promise<T> => {
+    requireAvailable(name);
+    try {
+      return await request();
+    } catch (error) {
+      requireAvailable(name);
+      throw error;
+    }
   };
   server.add(binlogpb.BinaryLogDefinition, {
     status: ({ at, log: name }) =>
@@ -26,11 +35,12 @@ export function addBinlogService(server: GrpcServer, log: BinaryLog & Pick<Binlo
       if (until === undefined)
         throw new RpcError('invalid-argument', 'the request to purge binlog files has neither a file name nor a time');
       const place = until.$case === 'file' ? { file: until.value } : { beforeMs: Number(until.value) };
-      return answered(log.purge(place).then(() => ({})));
+      return answered(ifAvailable('', () => log.purge(place)).then(() => ({})));
     },
     showEvents: (stream, { file, position }) => {
       const from = { ...(file === '' ? {} : { file }), ...(position === 0n ? {} : { position: Number(position) }) };
-      finish(stream, sendLines(log.events(from), stream));
+      const sent = ifAvailable(file, () => sendLines(log.events(from), stream));
+      finish(stream, sent);
     },
     dump: (stream, request) => {
       const { file, position, hasGtids, gtids, waits, checksum, heartbeatMs } = request;

@@ -81,3 +81,9 @@ test('a request passes over a node whose port is open but whose binlog does not 
     addBinlogService(server, node);
   }
 });
+
+test('a node that has closed its binlog reports itself as unavailable', async (context) => {
+  context.after((await startNode()).stop);
+  await node.close();
+  await assert.rejects(log.status(), /does not answer: it is stopping/);
+});
