@@ -22,7 +22,7 @@ import { buildVersion, EARLIER_VERSIONS } from './earlier-versions.ts';
 import { eventually, Followers, query } from './followers.ts';
 
 const { values: flags } = parseArgs({ options: { checkout: { type: 'string' } } });
-const WRITE_INTERVAL_MS = 50;
+const WRITE_INTERVAL_MS = 200;
 
 async function oldCheckout(directory: string): Promise<string> {
   if (flags.checkout !== undefined) return flags.checkout;
@@ -68,7 +68,11 @@ async function collectGarbage({ address }: Site, [, ca, , cert, , key]: readonly
   const pd = await GrpcPdClient.connect({ ...links, endpoints: [address] });
   try {
     const ts = await pd.getTs();
-    await eventually(async () => assert.equal(await pd.advanceTxnSafePoint(ts), ts));
+    await eventually(async () => {
+      // The gateway's barrier would keep the last ten minutes.
+      for (const name of await pd.gcBarriers()) if (!name.startsWith('shoal-binlog')) await pd.deleteGcBarrier(name);
+      assert.equal(await pd.advanceTxnSafePoint(ts), ts);
+    });
     await pd.advanceGcSafePoint(ts);
     await callOnce(links, debugpb.DebugDefinition, (store) =>
       eventually(async () => assert.equal((await store.getStoreInfo({}, { timeoutMs: 3000 })).gcSafePoint, ts)),

@@ -50,10 +50,13 @@ test('the survivor of a lost majority is recovered with the separate roles, and 
     c.role('store', ['--addr', c.address, '--pd', pd.address]).ready(),
     pd.role('pd', ['--data-dir', `${c.directory}/pd`, '--addr', pd.address, '--recover-from', c.address]).ready(),
   ]);
-  await eventually(async () =>
-    assert.match(await (await pd.get('/status')).text(), /"regionsWithoutMajority":\s*\[\s*\d/),
-  );
-  await pd.ctl('recover', '--yes').succeeds();
+  const lost = await eventually(async () => {
+    const { stores } = (await (await pd.get('/status')).json()) as { stores: { storeId: number; state: string }[] };
+    const silent = stores.filter(({ state }) => state === 'disconnected');
+    assert.equal(silent.length, 2);
+    return silent.map(({ storeId }) => String(storeId));
+  });
+  await pd.ctl('recover', '--yes', ...lost).succeeds();
   await c.end('SIGTERM');
   await pd.end('SIGTERM');
   await c.node().ready();
