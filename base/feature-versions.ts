@@ -66,6 +66,10 @@ export const FEATURES = {
   'manual-compaction': 22,
   /** Processes may be nodes, which run all roles on one port. */
   nodes: 23,
+  /** Scans can lock, prewrites can check ranges in any region that their store leads, and commits can be reserved. */
+  'combined-range-requests': 23,
+  /** A change of accounts waits until all gateways know of it, so that logins need not ask a store. */
+  'leased-accounts': 23,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

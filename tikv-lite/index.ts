@@ -129,6 +129,7 @@ export type { KvEngine, KvEngineState, KvReader, KvSnapshot, WriteOperation, Wri
 export { MemoryEngine } from './kv/memory-engine.ts';
 export { LevelEngine, type LevelEngineOptions, openLevelEngine } from './leveldb/level-engine.ts';
 export type { RangeLock, RangeLockMode } from './mvcc/range-lock.ts';
+export { locksOfPage } from './mvcc/range-lock.ts';
 export {
   MAX_SESSION_KIND,
   nextStatement,

@@ -8,12 +8,11 @@
 
 import { parseArgs } from 'node:util';
 import { startCluster, TIKV_ONLY } from '../../test/support/cluster-process.ts';
-import { countRoundTrips } from './round-trips.ts';
+import { countRoundTrips, ROUND_TRIP_GOALS } from './round-trips.ts';
 import { measureReceivedBytes, measureWideScans } from './scans.ts';
 
 const MAX_RECEIVED_SHARE = 0.01;
 const MAX_GROWTH_MB = 100;
-const MAX_EXTRA_ROUND_TRIPS = 1;
 
 interface Line {
   readonly name: string;
@@ -47,7 +46,8 @@ async function roundTripLines(pd: string): Promise<Line[]> {
     return [...onTikv].map(([name, tikv]) => {
       const shoal = onShoal.get(name) ?? 0;
       const text = `${tikv} round trips on TiKV, ${shoal} on Shoal's stores`;
-      return { name, figures: { tikv, shoal }, text, isMet: tikv <= shoal + MAX_EXTRA_ROUND_TRIPS };
+      const [tikvGoal, shoalGoal] = ROUND_TRIP_GOALS[name] ?? [0, 0];
+      return { name, figures: { tikv, shoal }, text, isMet: tikv <= tikvGoal && shoal <= shoalGoal };
     });
   } finally {
     await cluster.stop();

@@ -50,6 +50,22 @@ const WORK: Readonly<Record<string, (n: number) => readonly string[]>> = {
   ],
 };
 
+/** The most round trips that each kind of work may need. */
+export const ROUND_TRIP_GOALS: Readonly<Record<string, readonly [tikv: number, shoal: number]>> = {
+  'point select': [1, 1],
+  'select by index': [3, 2],
+  'range select': [2, 2],
+  'filtered aggregate, 200 rows': [2, 2],
+  'top-N': [2, 2],
+  insert: [4, 3],
+  'insert, two indexes': [4, 3],
+  'insert, foreign key': [6, 5],
+  'update by key': [4, 4],
+  'update by index': [8, 5],
+  'delete by key': [9, 7],
+  'transaction of five statements': [13, 8],
+};
+
 class Rounds {
   /** Each function sends a request, and resolves to the function that delivers its response. */
   #held: (() => Promise<() => void>)[] | undefined;

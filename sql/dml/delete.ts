@@ -8,7 +8,13 @@ import { type Batch, type Handle, type SpillableRowBuffer, SqlError } from '../.
 import type { BoundWrite } from '../binder/bind-write.ts';
 import { rowBinder } from '../binder/table-expression.ts';
 import { compilePlan } from '../executor/compile-plan.ts';
-import { countReads, type ExecutionContext, locksOf, type OperatorFactory } from '../executor/execution-context.ts';
+import {
+  countReads,
+  type ExecutionContext,
+  locksOf,
+  locksOneRow,
+  type OperatorFactory,
+} from '../executor/execution-context.ts';
 import { type CompiledInitialSubquery, compileInitial, openWriting } from '../executor/initial-subqueries.ts';
 import { readsWholeTable } from '../executor/select-plan.ts';
 import type { StatementContext, StatementOutcome } from '../statement/statement-context.ts';
@@ -32,6 +38,8 @@ export class DeletePlan {
   readonly #source: OperatorFactory;
   readonly #initial: readonly CompiledInitialSubquery[];
   readonly #tableReads: number;
+  /** See `openExecution`. */
+  readonly #readsByKeyLocks: boolean;
   readonly #targets: readonly TargetRows[];
   readonly #removesWhileReading: boolean;
 
@@ -45,6 +53,7 @@ export class DeletePlan {
     this.#initial = compileInitial(bound.plan.initial);
     this.#tableReads = countReads(bound.plan);
     this.#targets = bound.targets.map((target) => new TargetRows(target, bound.targets, changers));
+    this.#readsByKeyLocks = locksOneRow(bound.plan) && this.#targets.every(({ changer }) => changer.needsOnlyRow());
     this.#removesWhileReading = bound.targets.length === 1 && mayChangeWhileRead(bound.plan.plan, NO_COLUMNS);
   }
 
@@ -55,6 +64,7 @@ export class DeletePlan {
       this.#initial,
       this.#tableReads,
       this.#bound.plan.plan,
+      this.#readsByKeyLocks,
     );
     return chain(opened, (context) => this.#read(statement, context));
   }

@@ -34,6 +34,8 @@ export class InsertPlan {
   readonly #isBulk: boolean;
   /** The number of table reads. An upsert reads the conflicting row, and its subqueries read in addition. */
   readonly #tableReads: number;
+  /** See `openExecution`. */
+  readonly #readsByKeyLocks: boolean;
 
   static *of(bound: BoundInsert, catalog: Catalog): Steps<InsertPlan> {
     const plan = new InsertPlan(bound, catalog);
@@ -53,10 +55,20 @@ export class InsertPlan {
     this.#callsPrograms = bound.source !== undefined && callsPrograms(bound.source.plan);
     this.#tableReads = 1 + (bound.onDuplicate.length > 0 || !this.#rowSubqueries.isEmpty ? this.#initial.length : 0);
     this.#isBulk = bound.source !== undefined || bound.rowCount > 1;
+    const isPlain = !this.#isBulk && !bound.replace && !bound.ignore && bound.onDuplicate.length === 0;
+    const hasTriggers = bound.context.environment.catalog.triggersOf(bound.table).length > 0;
+    this.#readsByKeyLocks = isPlain && !hasTriggers && this.#initial.length + bound.table.foreignKeys.length === 0;
   }
 
   execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
-    const opened = openWriting(statement, this.#bound.initial.slotCount, this.#initial, this.#tableReads);
+    const opened = openWriting(
+      statement,
+      this.#bound.initial.slotCount,
+      this.#initial,
+      this.#tableReads,
+      undefined,
+      this.#readsByKeyLocks,
+    );
     return chain(opened, (context) => this.#run(statement, context));
   }
 

@@ -14,6 +14,7 @@ import {
   countReads,
   type ExecutionContext,
   locksOf,
+  locksOneRow,
   type OperatorFactory,
   withEvaluation,
 } from '../executor/execution-context.ts';
@@ -56,10 +57,14 @@ export class UpdatePlan {
   readonly #initial: readonly CompiledInitialSubquery[];
   readonly #rowSubqueries: RowSubqueries;
   readonly #tableReads: number;
+  /** See `openExecution`. */
+  readonly #readsByKeyLocks: boolean;
   readonly #targets: readonly Target[];
   /** There are several assignments, and later ones must see the first table's new values. */
   readonly #showsChanges: boolean;
   readonly #isNamedTwice: boolean;
+  /** The change of a row involves no other row. */
+  readonly #needsOnlyRows: boolean;
   readonly #isSlow: boolean;
   /** A batch may be changed before the next is read, provided that there are no triggers or cascades. */
   readonly #changesWhileReading: boolean;
@@ -82,6 +87,8 @@ export class UpdatePlan {
     this.#isNamedTwice = others.some(({ table }) => table.id === first?.table.id);
     this.#isSlow = bound.assignments.some(({ value }) => value !== undefined && mayTakeLong(value));
     this.#showsChanges = bound.assignments.length > 1 && !this.#isNamedTwice;
+    this.#needsOnlyRows = this.#targets.every((each) => each.rows.changer.needsOnlyRow(changedColumns(each)));
+    this.#readsByKeyLocks = this.#needsOnlyRows && locksOneRow(bound.plan);
     const [target] = this.#targets;
     this.#changesWhileReading =
       this.#targets.length === 1 && target !== undefined && mayChangeWhileRead(bound.plan.plan, changedColumns(target));
@@ -94,6 +101,7 @@ export class UpdatePlan {
       this.#initial,
       this.#tableReads,
       this.#bound.plan.plan,
+      this.#readsByKeyLocks,
     );
     return chain(opened, (context) => this.#read(statement, context));
   }
@@ -220,6 +228,7 @@ export class UpdatePlan {
     const target = this.#targets[t] as Target;
     if (i < 0) {
       if (t > 0) run.seen.clear();
+      if (this.#needsOnlyRows) return undefined;
       const locked = target.rows.changer.rowsAreLocked(run.session);
       return isPromise(locked) ? locked : undefined;
     }

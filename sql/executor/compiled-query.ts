@@ -11,6 +11,7 @@ import { compilePlan } from './compile-plan.ts';
 import {
   countReads,
   type ExecutionContext,
+  locksOneRow,
   type OperatorFactory,
   openExecution,
   type RowAccess,
@@ -24,6 +25,8 @@ export class CompiledQuery {
   readonly #slotCount: number;
   readonly #access: RowAccess;
   readonly #tableReads: number;
+  /** See `openExecution`. */
+  readonly #readsByKeyLocks: boolean;
 
   constructor({ plan, initial, slotCount }: PreparedPlan, access: RowAccess, readsTables: boolean) {
     this.#output = plan.columns.map((column) => column.type);
@@ -32,11 +35,12 @@ export class CompiledQuery {
     this.#slotCount = slotCount;
     this.#access = access;
     this.#tableReads = access === 'read' && !readsTables ? 0 : countReads({ plan, initial });
+    this.#readsByKeyLocks = locksOneRow({ plan, initial });
   }
 
   /** Creates the operator for one execution. The caller opens it. */
   open(statement: StatementContext): ValueOrPromise<Operator> {
-    const opened = openExecution(statement, this.#slotCount, this.#access, this.#tableReads);
+    const opened = openExecution(statement, this.#slotCount, this.#access, this.#tableReads, this.#readsByKeyLocks);
     return chain(opened, (context) => {
       if (this.#initial.length === 0) return this.#make(context);
       return new WithInitial(this.#initial, this.#make, context, this.#output);

@@ -3,7 +3,7 @@
 import { chain, defined, isPromise, type KeyRange, type ValueOrPromise } from '../../base/index.ts';
 import type { TableInfo } from '../../engine/index.ts';
 import { type Datum, deriveEvaluation, type EvaluationContext, type Operator, type Spool } from '../../engine/index.ts';
-import type { Reader } from '../../tikv-lite/index.ts';
+import type { Reader, Transaction } from '../../tikv-lite/index.ts';
 import type { PreparedPlan } from '../binder/prepare-query.ts';
 import { pastReaderOf } from '../catalog/past-schema.ts';
 import type { ColumnFilter } from '../catalog/virtual-schema.ts';
@@ -137,13 +137,15 @@ export type RowAccess = 'read' | 'share' | 'write' | 'write-one';
 
 /**
  * Opens the reader that the statement needs: a snapshot reader, or a current reader that can lock. For `tableReads`,
- * see `countReads`.
+ * see `countReads`. With `readsByKeyLocks`, the statement reads only the values that its key locks return. Those are the
+ * newest whatever the timestamp, so it need not fetch one.
  */
 export function openExecution(
   statement: StatementContext,
   slotCount: number,
   access: RowAccess,
   tableReads: number,
+  readsByKeyLocks = false,
 ): ValueOrPromise<ExecutionContext> {
   const evaluation =
     slotCount > statement.evaluation.parameters.length
@@ -156,8 +158,9 @@ export function openExecution(
     if (isPromise(reader)) return reader.then((late) => new Execution(statement, evaluation, late, undefined));
     return new Execution(statement, evaluation, reader, undefined);
   }
-  return chain(access === 'read' || access === 'share' ? control.lockable() : control.writable(), (transaction) =>
-    chain(control.forUpdateTs(), (forUpdateTs) => {
+  return chain(access === 'read' || access === 'share' ? control.lockable() : control.writable(), (transaction) => {
+    const isStale = readsByKeyLocks && control.continuesTransaction === true && hasRemoteShoalStores(transaction);
+    return chain(isStale ? transaction.startTs : control.forUpdateTs(), (forUpdateTs) => {
       const skipsMissingKey = access === 'write-one' && control.isAutocommit;
       const locks = new StatementLocks({
         transaction,
@@ -165,11 +168,25 @@ export function openExecution(
         control,
         readsMore: tableReads > 1,
         skipsMissingKey,
+        isStale,
       });
       const reader = locks.locksReads ? new LockingReader(locks, { mode: 'shared' }) : locks.first.reader;
       return new Execution(statement, evaluation, reader, locks);
-    }),
-  );
+    });
+  });
+}
+
+function hasRemoteShoalStores(transaction: Transaction): boolean {
+  return transaction.lockAhead !== undefined && transaction.ranges?.areLocked === true;
+}
+
+/** Returns whether all that the plan reads is one row, which it locks exclusively by a unique key. */
+export function locksOneRow({ plan, initial }: Pick<PreparedPlan, 'plan' | 'initial'>): boolean {
+  if (initial.length > 0) return false;
+  if (plan.kind === 'point-get') return plan.lock?.kind === 'update' && plan.lock.wait !== 'skip-locked';
+  const [child, other] = physicalChildren(plan);
+  if (child === undefined || other !== undefined || READING_STEPS.has(plan.kind)) return false;
+  return locksOneRow({ plan: child, initial });
 }
 
 /** Counts the steps of a statement that read tables, calls of stored functions included. */

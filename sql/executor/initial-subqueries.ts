@@ -56,9 +56,10 @@ export function openWriting(
   subqueries: readonly CompiledInitialSubquery[],
   tableReads: number,
   source?: PhysicalPlan,
+  readsByKeyLocks = false,
 ): ValueOrPromise<ExecutionContext> {
   const access = source?.kind === 'point-get' && subqueries.length === 0 ? 'write-one' : 'write';
-  return chain(openExecution(statement, slotCount, access, tableReads), (context) =>
+  return chain(openExecution(statement, slotCount, access, tableReads, readsByKeyLocks), (context) =>
     subqueries.length === 0 ? context : evaluateInitial(subqueries, context).then(() => context),
   );
 }

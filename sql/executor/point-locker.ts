@@ -78,7 +78,7 @@ export class PointLocker {
     return chain(taken, ({ locked, values }) => {
       if (locked.length > 0 && isNew) this.#taken?.push(key);
       if (locked.length > 0 || !hasGapLocks) return values.get(key);
-      return this.#lockGap(key);
+      return chain(locks.refresh(), () => this.#lockGap(key));
     });
   }
 

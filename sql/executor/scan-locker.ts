@@ -14,7 +14,7 @@ import {
   type KvPair,
   type ValueOrPromise,
 } from '../../base/index.ts';
-import type { Batch, EvaluationContext } from '../../engine/index.ts';
+import type { Batch, EntryLayout, EvaluationContext } from '../../engine/index.ts';
 import { type Reader, type Scanner, type ScanOptions, TransactionError } from '../../tikv-lite/index.ts';
 import type { RowLock } from '../plan/logical-plan.ts';
 import { type PhysicalPlan, type PhysicalScan, physicalChildren } from '../plan/physical-plan.ts';
@@ -86,9 +86,17 @@ export class ScanLocker {
   #pending: Pending | undefined;
 
   /** `wanted` is the number of rows that the plan above is expected to take. */
-  static of(plan: PhysicalScan, context: ExecutionContext, wanted: number, readsKeys: boolean): ScanLocker | undefined {
+  static of(
+    plan: PhysicalScan,
+    context: ExecutionContext,
+    wanted: number,
+    readsKeys: boolean,
+    lookup?: EntryLayout,
+  ): ScanLocker | undefined {
     const lock = lockOf(plan.lock, context.locks);
-    return lock && context.locks && new ScanLocker(plan, lock, context.locks, context.evaluation, wanted, readsKeys);
+    return (
+      lock && context.locks && new ScanLocker(plan, lock, context.locks, context.evaluation, wanted, readsKeys, lookup)
+    );
   }
 
   private constructor(
@@ -98,6 +106,7 @@ export class ScanLocker {
     evaluation: EvaluationContext,
     wanted: number,
     hasWholeKeys: boolean,
+    lookup: EntryLayout | undefined,
   ) {
     this.#plan = plan;
     this.#lock = lock;
@@ -109,7 +118,7 @@ export class ScanLocker {
     const waits = lock.wait !== 'skip-locked' && !isSemiConsistent && locks.protectsRanges;
     const mode = lock.kind === 'update' ? 'exclusive' : 'shared';
     const waitTimeoutMs = waitTimeoutOf(lock, locks);
-    this.#reader = waits ? new LockingReader(locks, { mode, waitTimeoutMs, leavesRows: true }) : undefined;
+    this.#reader = waits ? new LockingReader(locks, { mode, waitTimeoutMs, leavesRows: true, lookup }) : undefined;
     this.#locksRanges = waits && locks.locksGaps;
     const getsRecords = isOfRecords ? hasWholeKeys : !plan.covering;
     const passes = hasWholeKeys || plan.conditions.length === 0;
@@ -166,9 +175,9 @@ export class ScanLocker {
 
   get recordReader(): Pick<Reader, 'batchGet'> {
     const reader = this.#reader;
-    if (reader !== undefined && this.#claimsRecords)
-      return { batchGet: (keys, maxBytes) => reader.claimAll(keys, maxBytes) };
-    return reader ?? this.#locks.first.reader;
+    if (reader === undefined || !this.#claimsRecords) return reader ?? this.#locks.first.reader;
+    if (this.#plan.index === undefined) return { batchGet: (keys, maxBytes) => reader.claimAll(keys, maxBytes) };
+    return { batchGet: (keys, maxBytes) => reader.claimExisting(keys, maxBytes) };
   }
 
   /** Whether `lockRows` needs the keys of the rows. */

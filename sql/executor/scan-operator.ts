@@ -150,7 +150,7 @@ class ScanOperator implements Operator {
       1,
       Math.min(MAX_BATCH, isExact ? wanted : Math.min(FIRST_BATCH, wanted * READ_PER_WANTED)),
     );
-    this.#locker = ScanLocker.of(scan.plan, context, wanted, scan.hasWholeKeys);
+    this.#locker = ScanLocker.of(scan.plan, context, wanted, scan.hasWholeKeys, scan.lookup);
     // Below a join or a grouping, the optimizer knows better than the LIMIT how many rows it takes.
     const expected = this.#locker === undefined ? (scan.plan.expectedRows ?? 0) : 0;
     this.#isEstimated = expected >= Math.max(this.#batchSize, MIN_ESTIMATED_BATCH);

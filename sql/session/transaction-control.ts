@@ -462,6 +462,10 @@ export class TransactionControl implements StatementTransaction {
     return this.lockable();
   }
 
+  get continuesTransaction(): boolean {
+    return this.#statement.attempt === 1 && this.#statement.checkpoint !== undefined;
+  }
+
   forUpdateTs(): ValueOrPromise<Ts> {
     if (this.#statement.forUpdateTs === undefined) {
       const { attempt, checkpoint, hasWaited } = this.#statement;

@@ -173,6 +173,11 @@ export class ForeignKeys {
     }
   }
 
+  /** Returns whether one of the columns is a part of a foreign key of this table. */
+  refersWith(columns: ReadonlySet<number>): boolean {
+    return this.#parents.some(({ own }) => own.some((offset) => columns.has(offset)));
+  }
+
   /** Returns whether the update changes the columns that the foreign key references. */
   changes({ referenced }: ChildKey, before: readonly Datum[], after: readonly Datum[]): boolean {
     return referenced.some((offset) => !isSameValue(before[offset] ?? null, after[offset] ?? null));

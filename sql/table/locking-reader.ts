@@ -14,10 +14,12 @@ import {
   type Ts,
   type ValueOrPromise,
 } from '../../base/index.ts';
-import type { Batch, PackedRows } from '../../engine/index.ts';
+import type { Batch, EntryLayout, PackedRows } from '../../engine/index.ts';
 import {
   type DagSelect,
   type DagStream,
+  type LockResult,
+  locksOfPage,
   type RangeLock,
   type Reader,
   type Scanner,
@@ -40,6 +42,8 @@ export interface LockingOptions {
   readonly leavesRows?: boolean | undefined;
   /** It only waits for writers at every isolation level, because the caller protects what it reads in another way. */
   readonly onlyWaits?: boolean | undefined;
+  /** Scans are of an index with this layout, and the caller also reads the rows of the entries. */
+  readonly lookup?: EntryLayout | undefined;
 }
 
 /** This is less than the first page of any scan that reads its whole range. */
@@ -48,17 +52,6 @@ const PREVIEW_PAIRS = 64;
 export interface RangePreview {
   readonly pairs: readonly KvPair[];
   readonly locks: readonly RangeLock[];
-}
-
-/** Returns the locks that `LockingScanner` takes on a range whose pairs are one page. */
-function locksOfPage(range: KeyRange, pairs: readonly KvPair[], mode: ReadLockMode): readonly RangeLock[] {
-  const [low, high] = [pairs[0]?.key, pairs.at(-1)?.key];
-  if (low === undefined || high === undefined) return [{ range, mode: 'gap' }];
-  return [
-    { range: { start: range.start, end: low }, mode: 'gap' },
-    { range: { start: low, end: nextKey(high) }, mode },
-    { range: { start: nextKey(high), end: range.end }, mode: 'gap' },
-  ];
 }
 
 function rangeAround(keys: readonly Key[]): KeyRange {
@@ -95,8 +88,24 @@ export class LockingReader implements Reader {
   }
 
   get(key: Key): ValueOrPromise<Uint8Array | undefined> {
+    const range = { start: key, end: nextKey(key) };
+    // A range is locked only if it has fewer pairs than the limit.
+    return this.fetchLocked(range, 2, false)?.then(() => this.#get(range)) ?? this.#get(range);
+  }
+
+  /** Asks a remote store to read and lock a short range with one request. The usual steps then need none. */
+  fetchLocked(range: KeyRange, limit: number, reverse: boolean): Promise<unknown> | undefined {
+    const { prefetcher } = this.view.reader;
+    const { mode, lookup, onlyWaits = false } = this.#options;
+    if (prefetcher === undefined || !this.#locksGaps || onlyWaits || !this.#locks.hasSharedLocks) return undefined;
+    const scan = this.#locks.transaction.ranges?.lockingScan(range, mode);
+    return scan && prefetcher.lookUp(range, limit, reverse, lookup, scan);
+  }
+
+  #get(range: KeyRange): ValueOrPromise<Uint8Array | undefined> {
+    const key = range.start;
     const { ts, reader } = this.view;
-    this.prefetchLocks({ start: key, end: nextKey(key) }, ts);
+    this.prefetchLocks(range, ts);
     return chain(reader.get(key), (value) =>
       chain(
         this.#lockKeys([key], () => value !== undefined, ts),
@@ -130,23 +139,43 @@ export class LockingReader implements Reader {
       const existing = found.size === keys.length ? keys : keys.filter((key) => found.has(key));
       const missing = found.size === keys.length ? [] : keys.filter((key) => !found.has(key));
       const lockMissing = (): ValueOrPromise<boolean> => this.#lockKeys(missing, () => false, ts);
-      const locked = chain(this.#claim(existing, found, ts), (isUnchanged) => isUnchanged && lockMissing());
+      const locked = chain(this.#claim(existing, found, ts), (taken) => taken !== undefined && lockMissing());
       return chain(locked, (isUnchanged) => (isUnchanged ? found : this.claimAll(keys, maxBytes)));
     });
   }
 
-  #claim(keys: readonly Key[], readValues: ReadonlyMap<Key, Uint8Array>, forUpdateTs: Ts): ValueOrPromise<boolean> {
+  /** Like `claimAll`, for the rows of locked index entries. They exist, so a single one can be locked before it is read. */
+  claimExisting(keys: readonly Key[], maxBytes?: number): ValueOrPromise<Map<Key, Uint8Array>> {
+    const { ts, reader } = this.view;
+    if (keys.length !== 1 || reader.prefetcher === undefined || this.#retries || !this.#locks.hasSharedLocks)
+      return this.claimAll(keys, maxBytes);
+    return chain(this.#claim(keys, undefined, ts), (taken) =>
+      taken === undefined ? this.claimAll(keys, maxBytes) : new Map(taken.values),
+    );
+  }
+
+  /** Without `readValues`, the result has the values. Returns undefined if the keys must be read again. */
+  #claim(
+    keys: readonly Key[],
+    readValues: ReadonlyMap<Key, Uint8Array> | undefined,
+    forUpdateTs: Ts,
+  ): ValueOrPromise<LockResult | undefined> {
     const { transaction, hasSharedLocks } = this.#locks;
-    const isShared = this.mode === 'shared';
-    const changed = (error: unknown): ValueOrPromise<boolean> => {
+    const changed = (error: unknown): ValueOrPromise<undefined> => {
       const isChange = error instanceof TransactionError && error.kind === 'write-conflict';
       if (!isChange || this.#retries || !hasSharedLocks) throw error;
-      return chain(this.#locks.advanceToNow(), () => false);
+      return chain(this.#locks.advanceToNow(), () => undefined);
     };
     try {
-      const waitTimeoutMs = this.#waitTimeoutMs;
-      const taken = transaction.lockKeys(keys, { forUpdateTs, waitTimeoutMs, isShared, readValues });
-      return taken instanceof Promise ? taken.then(() => true, changed) : true;
+      const taken = transaction.lockKeys(keys, {
+        forUpdateTs,
+        waitTimeoutMs: this.#waitTimeoutMs,
+        isShared: this.mode === 'shared',
+        readValues,
+        returnValues: readValues === undefined,
+        failsIfChanged: readValues === undefined,
+      });
+      return taken instanceof Promise ? taken.catch(changed) : taken;
     } catch (error) {
       return changed(error);
     }
@@ -245,6 +274,7 @@ class LockingScanner implements Scanner {
   #rest: KeyRange | undefined;
   #source: { readonly scanner: Scanner; readonly ts: Ts } | undefined;
   #hasRows = false;
+  #hasFetched = false;
 
   constructor(owner: LockingReader, range: KeyRange, options: ScanOptions, mode: ReadLockMode) {
     this.#owner = owner;
@@ -254,6 +284,11 @@ class LockingScanner implements Scanner {
   }
 
   next(maxPairs: number): ValueOrPromise<readonly KvPair[]> {
+    if (!this.#hasFetched && !this.#hasRows && this.#rest !== undefined) {
+      this.#hasFetched = true;
+      const fetched = this.#owner.fetchLocked(this.#rest, maxPairs, this.#options.reverse === true);
+      if (fetched !== undefined) return fetched.then(() => this.next(maxPairs));
+    }
     const scanner = this.#scanner();
     if (scanner === undefined) return [];
     const lock = (pairs: readonly KvPair[], isLast: boolean): ValueOrPromise<readonly KvPair[]> =>

@@ -286,6 +286,16 @@ export class RowChanger {
     return this.#others.of(key);
   }
 
+  /** Returns whether changing the columns, or deleting a row, can neither lock nor read anything but that row. */
+  needsOnlyRow(columns?: ReadonlySet<number>): boolean {
+    const { table, foreignKeys } = this;
+    const isChanged = (offset: number): boolean => columns?.has(offset) !== false;
+    if (this.hasTriggers || foreignKeys.children.some(({ referenced }) => referenced.some(isChanged))) return false;
+    if (columns === undefined) return !this.writer.codec.hasUniqueIndex;
+    const uniqueParts = table.indexes.flatMap((index) => (index.unique || index.primary ? index.columns : []));
+    return !foreignKeys.refersWith(columns) && !uniqueParts.some(({ columnOffset }) => columns.has(columnOffset));
+  }
+
   /** Returns whether a row change has no cascades or triggers. */
   changesAlone(session: WriteSession): boolean {
     return this.isWithoutChildren(session) && !this.hasTriggers;
@@ -347,9 +357,10 @@ export class RowChanger {
 
   async #runActions(session: WriteSession, step: Step): Promise<void> {
     const { row, after } = step;
-    const ts = step.depth > 0 ? await this.#currentTs() : (session.lockedSince ?? (await this.#currentTs()));
+    let ts = step.depth > 0 ? undefined : session.lockedSince;
     for (const key of this.foreignKeys.children) {
       if (after !== undefined && !this.foreignKeys.changes(key, row.values, after)) continue;
+      ts ??= await this.#currentTs();
       const action = after === undefined ? key.foreignKey.onDelete : key.foreignKey.onUpdate;
       // Rows that this cascade is already deleting do not count, so search for one more than there can be of those.
       const limit = isCascading(action) ? Number.POSITIVE_INFINITY : step.depth + 2;

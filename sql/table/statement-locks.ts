@@ -35,11 +35,13 @@ export interface StatementLocksOptions {
   readonly readsMore: boolean;
   /** The statement reads one key and its locks end with it, so a lock on a missing key would protect nothing. */
   readonly skipsMissingKey?: boolean;
+  /** `forUpdateTs` is older than the statement, which has to call `refresh` before it reads from a view. */
+  readonly isStale?: boolean;
 }
 
 export class StatementLocks {
   readonly transaction: Transaction;
-  readonly forUpdateTs: Ts;
+  forUpdateTs: Ts;
   readonly waitTimeoutMs: number;
   /** The isolation level is REPEATABLE READ or SERIALIZABLE, so ranges and missing keys are locked. */
   readonly locksGaps: boolean;
@@ -50,21 +52,31 @@ export class StatementLocks {
    * would be from before it, so the statement has to run again.
    */
   readonly readsMore: boolean;
+  /** See `StatementLocksOptions`. */
+  isStale: boolean;
   /** The view at `forUpdateTs`. */
-  readonly first: ReadView;
+  first: ReadView;
   /** The newest view that a lock has called for. */
   latest: ReadView;
   /** The committed values of keys on which `shareAhead` has taken shared locks for the current batch of rows. */
   #sharedAhead: ReadonlyMap<Key, Uint8Array> | undefined;
   readonly #control: StatementTransaction;
 
-  constructor({ transaction, forUpdateTs, control, readsMore, skipsMissingKey = false }: StatementLocksOptions) {
+  constructor({
+    transaction,
+    forUpdateTs,
+    control,
+    readsMore,
+    skipsMissingKey = false,
+    isStale = false,
+  }: StatementLocksOptions) {
     this.transaction = transaction;
     this.forUpdateTs = forUpdateTs;
     this.waitTimeoutMs = control.lockWaitTimeoutMs;
     this.locksGaps = control.locksGaps && !skipsMissingKey;
     this.locksReads = control.locksReads === true;
     this.readsMore = readsMore;
+    this.isStale = isStale;
     this.first = { ts: forUpdateTs, reader: transaction.currentReader(forUpdateTs) };
     this.latest = this.first;
     this.#control = control;
@@ -93,6 +105,16 @@ export class StatementLocks {
   /** Makes `latest` at least as new as `ts`. */
   advance(ts: Ts): void {
     if (ts > this.latest.ts) this.latest = { ts, reader: this.transaction.currentReader(ts) };
+  }
+
+  /** Replaces a stale `forUpdateTs` with the statement's own. */
+  refresh(): ValueOrPromise<void> {
+    if (!this.isStale) return undefined;
+    return chain(this.advanceToNow(), () => {
+      this.isStale = false;
+      this.first = this.latest;
+      this.forUpdateTs = this.latest.ts;
+    });
   }
 
   advanceToNow(): ValueOrPromise<void> {

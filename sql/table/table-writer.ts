@@ -519,8 +519,12 @@ export class TableWriter {
       }
     }
     if (open.length === 0) return;
-    const fail = (error: unknown): ValueOrPromise<never> => {
-      if (!(error instanceof TransactionError) || error.kind !== 'key-exists') throw error;
+    const fail = (error: unknown): ValueOrPromise<void> => {
+      if (!(error instanceof TransactionError)) throw error;
+      // The key is newer than the transaction. Running the whole statement again would repeat its side effects.
+      if (error.kind === 'write-conflict' && session.locks.isStale)
+        return chain(session.locks.refresh(), () => this.#claim(session, row, keys));
+      if (error.kind !== 'key-exists') throw error;
       const taken = keys.find(({ key }) => key === error.key) ?? keys.find(({ key }) => open.includes(key));
       return chain(taken && shareDuplicate(session, taken.key), () => {
         throw this.dupEntry(row, taken?.index);

@@ -29,7 +29,6 @@ export class WriteSession {
   readonly statement: StatementContext;
   readonly evaluation: EvaluationContext;
   readonly transaction: Transaction;
-  readonly forUpdateTs: Ts;
   readonly waitTimeoutMs: number;
   readonly zone: TimeZone;
   readonly locks: StatementLocks;
@@ -64,10 +63,13 @@ export class WriteSession {
     this.statement = statement;
     this.evaluation = evaluation;
     this.transaction = locks.transaction;
-    this.forUpdateTs = locks.forUpdateTs;
     this.locks = locks;
     this.waitTimeoutMs = locks.waitTimeoutMs;
     this.zone = evaluation.timeZone;
+  }
+
+  get forUpdateTs(): Ts {
+    return this.locks.forUpdateTs;
   }
 
   get checksForeignKeys(): boolean {

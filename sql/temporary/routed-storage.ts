@@ -258,6 +258,7 @@ class RoutedTransaction implements Transaction {
     if (ranges === undefined) return undefined;
     return {
       ...ranges,
+      lockingScan: (range, mode) => (isTemporary(range.start) ? undefined : ranges.lockingScan(range, mode)),
       prefetch: (range, readTs) => (isTemporary(range.start) ? undefined : ranges.prefetch(range, readTs)),
       lock: (locks, options) => (isTemporary(locks[0]?.range.start) ? undefined : ranges.lock(locks, options)),
     };

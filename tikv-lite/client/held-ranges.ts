@@ -29,6 +29,11 @@ export class HeldRanges {
     return this.#ranges.size;
   }
 
+  /** The three locks of one more page might have to be escalated. */
+  get isNearLimit(): boolean {
+    return this.#added + 3 > MAX_LOCKS || this.#keyBytes > MAX_KEY_BYTES;
+  }
+
   /** Returns the timestamp since which the range is unchanged, or undefined if it is not held in that mode. */
   sinceTs({ range, mode }: RangeLock): Ts | undefined {
     if (this.#ranges.size === 0) return undefined;

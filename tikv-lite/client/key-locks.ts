@@ -264,24 +264,28 @@ export class KeyLocks {
   }
 
   /**
-   * Adds the value of a locked key to the result. Returns false if the value is unknown or the lock may have been lost,
-   * which only a local region can rule out without a request.
+   * Adds the value of a locked key to the result. Returns false if the value is unknown or a local region has lost the
+   * lock. If a remote region has lost it, the commit finds that out.
    */
   #takeKnownValue(key: Key, { values }: Locking): boolean {
-    const { router } = this.#context;
-    if (router.hasShortcuts !== true) return false;
+    if (!this.#remembersValues) return false;
     const own = this.#buffer.get(key);
     const value = own === undefined ? this.#values?.get(key) : own.value;
     if (value === undefined) return false;
-    const region = router.locate(key);
-    if (isPromise(region) || region.shortcuts?.isLockedBy(key, this.#startTs, this.#locked!.get(key)!) !== true)
+    const region = this.#context.router.locate(key);
+    if (isPromise(region) || region.shortcuts?.isLockedBy(key, this.#startTs, this.#locked!.get(key)!) === false)
       return false;
     if (value !== null) values.set(key, value);
     return true;
   }
 
+  get #remembersValues(): boolean {
+    const { router, isTikv } = this.#context;
+    return router.isRemote ? !isTikv : router.hasShortcuts === true;
+  }
+
   #rememberValue(key: Key, value: Uint8Array | undefined): void {
-    if (this.#context.router.hasShortcuts !== true || (value?.length ?? 0) > MAX_KNOWN_VALUE_BYTES) return;
+    if (!this.#remembersValues || (value?.length ?? 0) > MAX_KNOWN_VALUE_BYTES) return;
     this.#values ??= new Map();
     if (this.#values.size === MAX_KNOWN_VALUES) this.#values.clear();
     this.#values.set(key, value ?? null);

@@ -9,7 +9,7 @@ import type { EntryLayout } from '../../engine/index.ts';
 import { rangeContains } from '../kv/key-tree.ts';
 import type { ReadTs, ScanPage } from '../mvcc/read.ts';
 import type { RegionService } from '../txn/region-service.ts';
-import type { ScanRangesRequest } from '../txn/scan-ranges.ts';
+import type { RangesScan, ScanRangesRequest } from '../txn/scan-ranges.ts';
 import type { ClientContext } from './client-context.ts';
 import { isRetryable, regionFailure } from './failures.ts';
 import { inParallel, PARALLEL_REGIONS } from './region-groups.ts';
@@ -94,11 +94,17 @@ export class PrefetchedReads implements Prefetcher {
     this.#values.set(key, { value, bytes: ENTRY_OVERHEAD_BYTES + key.length + (value?.length ?? 0) });
   }
 
-  lookUp(range: KeyRange, limit: number, reverse: boolean, lookup: EntryLayout): Promise<unknown> | undefined {
+  lookUp(
+    range: KeyRange,
+    limit: number,
+    reverse: boolean,
+    lookup: EntryLayout | undefined,
+    scan?: RangesScan,
+  ): Promise<unknown> | undefined {
     const isKey = range.end === nextKey(range.start);
     const known = isKey ? this.value(range.start) : this.page(range, reverse);
     if (known !== undefined || !this.hasRanges) return undefined;
-    return this.ranges([range], limit, reverse, lookup).then(([page]) => {
+    return this.ranges([range], limit, reverse, lookup, scan).then(([page]) => {
       const isRead = page !== undefined && (page.pairs.length > 0 || page.rest === undefined);
       if (isKey && isRead) this.#remember(range.start, page.pairs[0]?.value);
     });
@@ -109,8 +115,9 @@ export class PrefetchedReads implements Prefetcher {
     limit: number,
     reverse: boolean,
     lookup?: EntryLayout,
+    scan: RangesScan = (region, request) => region.scanRanges(request),
   ): Promise<readonly ScanPage[]> {
-    const fetched = await this.#fetch(ranges, { limit, reverse, lookup });
+    const fetched = await this.#fetch(ranges, { limit, reverse, lookup }, scan);
     const pages: ScanPage[] = [];
     let total = 0;
     for (const range of ranges) {
@@ -130,6 +137,7 @@ export class PrefetchedReads implements Prefetcher {
   async #fetch(
     all: readonly KeyRange[],
     options: Pick<ScanRangesRequest, 'limit' | 'reverse' | 'lookup'>,
+    scan: RangesScan,
   ): Promise<Map<KeyRange, ScanPage>> {
     const source = this.#source;
     const { context, at } = source;
@@ -148,7 +156,7 @@ export class PrefetchedReads implements Prefetcher {
     }
     await inParallel([...groups], PARALLEL_REGIONS, async ([region, ranges]) => {
       try {
-        const read = await source.until(region.scanRanges({ ...options, ranges, at, bypass: source.bypass() }));
+        const read = await source.until(scan(region, { ...options, ranges, at, bypass: source.bypass() }));
         for (const [i, page] of read.pages.entries()) pages.set(ranges[i] as KeyRange, page);
         for (const { key, value } of read.records) this.#remember(key, value);
       } catch (error) {

@@ -16,8 +16,9 @@ import {
   type ValueOrPromise,
 } from '../../base/index.ts';
 import { endOf, rangeContains } from '../kv/key-tree.ts';
-import type { RangeLock, RangeRead } from '../mvcc/range-lock.ts';
+import { locksOfPage, type RangeLock, type RangeLockMode, type RangeRead } from '../mvcc/range-lock.ts';
 import type { RangeLockReply, RangeLockRequest, RegionService } from '../txn/region-service.ts';
+import type { RangesScan } from '../txn/scan-ranges.ts';
 import { MAX_CLEAN_UP_BACK_OFF_MS } from './back-off.ts';
 import { type ClientContext, newBackOff } from './client-context.ts';
 import { keyFailure, regionFailure } from './failures.ts';
@@ -30,8 +31,8 @@ import { inParallel, PARALLEL_REGIONS } from './region-groups.ts';
 import { type RangeLockOptions, TransactionError } from './storage.ts';
 import { RangeWaits } from './tikv-locks/range-waits.ts';
 
-/** A one-phase commit carries at most this many ranges to check. */
-const MAX_ONE_PHASE_READS = 256;
+/** A prewrite carries at most this many ranges to check. */
+const MAX_CARRIED_READS = 256;
 /** The maximum number of write intents in one request. */
 const MAX_BATCH_INTENTS = 1024;
 /** With this many repeated reads, all ranges are validated before the commit, so that the list can be emptied. */
@@ -44,6 +45,8 @@ export interface RangeLocksParts {
   readonly waiter: LockWaiter;
   /** The stores have range locks. */
   readonly areLocked: boolean;
+  /** The feature 'combined-range-requests' is active. */
+  readonly combinesRequests: boolean;
   /** Called before each request to a store in another process, where locks need heartbeats. */
   readonly beforeRemoteLock: () => void;
 }
@@ -56,6 +59,8 @@ export class RangeLocks {
   /** Committing its writes releases all that it holds, because that is only intents for those writes. */
   #endsWithWrites = true;
   #hasEnded = false;
+  /** The regions to which commit requests are on their way, and the end of those requests. */
+  #commits: { readonly regions: readonly KeyRange[]; readonly finished: Promise<void> } | undefined;
   /** Only on TiKV. */
   readonly #waits: RangeWaits | undefined;
   /**
@@ -96,6 +101,24 @@ export class RangeLocks {
     }
     if (!isInstant) this.#endsWithWrites = false;
     return this.#lockFrom(locks, options, waiter.patience(options.waitTimeoutMs), sinceTs);
+  }
+
+  /** See `TransactionRanges.lockingScan`. */
+  lockingScan(range: KeyRange, mode: RangeLockMode): RangesScan | undefined {
+    const { combinesRequests, start } = this.#parts;
+    const whole: RangeLock = { range, mode: 'gap' };
+    if (!combinesRequests || this.held.isNearLimit || this.held.sinceTs(whole) !== undefined) return undefined;
+    return async (region, request) => {
+      if (this.#hasEnded) throw new TransactionError('aborted', 'the transaction has ended');
+      this.#endsWithWrites = false;
+      this.#noteAsked(region, { locks: [whole], intents: NONE, expires: true });
+      const reply = await region.scanRanges({ ...request, lock: { startTs: start.startTs, mode } });
+      const [page] = reply.pages;
+      if (this.#hasEnded) void this.release(NO_TS);
+      else if (reply.isLocked === true && page !== undefined)
+        for (const lock of locksOfPage(range, page.pairs, mode)) this.held.add(lock, request.at.ts);
+      return reply;
+    };
   }
 
   async #waitAndRecord(
@@ -226,7 +249,10 @@ export class RangeLocks {
     });
   }
 
-  #noteAsked(region: RegionService, { locks, intents, expires }: RangeLockRequest): void {
+  #noteAsked(
+    region: RegionService,
+    { locks, intents, expires }: Pick<RangeLockRequest, 'locks' | 'intents' | 'expires'>,
+  ): void {
     const start = locks[0]?.range.start ?? intents[0]!;
     const end = locks.length > 0 ? locks.at(-1)!.range.end : nextKey(intents.at(-1)!);
     const known = this.#asked.get(region.range.start) ?? { start, end };
@@ -267,15 +293,36 @@ export class RangeLocks {
     return validateReads(this.validation, reads, ts);
   }
 
-  /** Returns the ranges for a one-phase commit in `region` to check, or undefined if it cannot check them all. */
-  readsWithin(region: KeyRange): readonly RangeRead[] | undefined {
-    if (!this.#parts.areLocked || this.held.size > MAX_ONE_PHASE_READS) return undefined;
+  /** Returns the ranges for the prewrites in `regions` to check, or undefined unless each of them can check them all. */
+  readsFor(regions: readonly RegionService[]): readonly RangeRead[] | undefined {
+    const { context, areLocked, combinesRequests } = this.#parts;
+    if (!areLocked || this.held.size > MAX_CARRIED_READS) return undefined;
     const reads = this.held.reads();
-    for (const { sinceTs } of reads) this.#parts.context.garbage.require(sinceTs);
-    return reads.every(({ range }) => isWithin(range, region)) ? reads : undefined;
+    const [first] = regions as [RegionService];
+    if (regions.length === 1 && reads.every(({ range }) => isWithin(range, first.range))) return reads;
+    const isBeside = (region: RegionService): boolean => region.leaderStoreId === first.leaderStoreId;
+    if (!combinesRequests || !regions.every(isBeside)) return undefined;
+    let parts = 0;
+    for (const { range } of reads) {
+      for (let { start } = range; start < endOf(range); ) {
+        const region = context.router.locate(start);
+        if (isPromise(region) || !isBeside(region) || ++parts > MAX_CARRIED_READS) return undefined;
+        start = endOf(region.range);
+      }
+    }
+    return reads;
   }
 
-  /** A one-phase commit has released the locks in its region. */
+  get combinesRequests(): boolean {
+    return this.#parts.combinesRequests;
+  }
+
+  /** Leaves the release of the locks in `regions` to commit requests, which report to `committedIn`. */
+  leaveToCommits(regions: readonly KeyRange[], finished: Promise<void>): void {
+    if (this.combinesRequests) this.#commits = { regions, finished };
+  }
+
+  /** A commit has released the locks in its region. */
   committedIn(region: KeyRange): void {
     for (const [start, range] of this.#asked) if (isWithin(range, region)) this.#asked.delete(start);
   }
@@ -289,7 +336,12 @@ export class RangeLocks {
     const release = (region: RegionService, range: KeyRange): ValueOrPromise<void> =>
       region.releaseRanges({ startTs: start.startTs, commitTs, range, expires });
     if (!expires && this.#releaseHere(release)) return undefined;
-    return this.#inAskedRegions(release).catch(reportIfBug);
+    const commits = this.#commits;
+    if (commits === undefined) return this.#inAskedRegions(release).catch(reportIfBug);
+    const isLeft = (range: KeyRange): boolean => commits.regions.some((region) => isWithin(range, region));
+    // After a split, the commits may miss a part of their region.
+    const missed = commits.finished.then(() => this.#inAskedRegions(release, isLeft));
+    return Promise.all([this.#inAskedRegions(release, (range) => !isLeft(range)), missed]).catch(reportIfBug);
   }
 
   /** Returns whether all locks could be released without waiting. */
@@ -301,9 +353,12 @@ export class RangeLocks {
     return true;
   }
 
-  async #inAskedRegions(step: (region: RegionService, range: KeyRange) => ValueOrPromise<unknown>): Promise<void> {
+  async #inAskedRegions(
+    step: (region: RegionService, range: KeyRange) => ValueOrPromise<unknown>,
+    includes: (range: KeyRange) => boolean = () => true,
+  ): Promise<void> {
     const { context } = this.#parts;
-    await inParallel([...this.#asked.values()], PARALLEL_REGIONS, (range) =>
+    await inParallel([...this.#asked.values()].filter(includes), PARALLEL_REGIONS, (range) =>
       forEachRangeBatch(context, [{ range }], newBackOff(context, MAX_CLEAN_UP_BACK_OFF_MS), (region, [part]) =>
         step(region, part!.range),
       ).catch(reportIfBug),

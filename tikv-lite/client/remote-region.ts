@@ -1,6 +1,14 @@
 /** The client stub of a region of a cluster. It forwards each call to the presumed leader, which may be on this node. */
 
-import { defined, isPromise, type Key, type KeyRange, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import {
+  defined,
+  isPromise,
+  type Key,
+  type KeyRange,
+  type StoreId,
+  type Ts,
+  type ValueOrPromise,
+} from '../../base/index.ts';
 import type { PeerDescriptor, Region } from '../../pd/index.ts';
 import type { ReadTs } from '../mvcc/read.ts';
 import type { RegionArguments, RegionMethod, RegionReply, StoreClient } from '../txn/kv-service.ts';
@@ -41,6 +49,10 @@ export class RemoteRegion implements RegionService {
 
   get leader(): PeerDescriptor {
     return this.#leader;
+  }
+
+  get leaderStoreId(): StoreId {
+    return this.#leader.storeId;
   }
 
   /** Follows a store's leader hint. Returns false if the replica is unknown or too many were tried. */
@@ -111,6 +123,10 @@ export class RemoteRegion implements RegionService {
 
   coprocessor(...args: RegionArguments<'coprocessor'>) {
     return this.#call('coprocessor', args, LONG_TIMEOUT_MS);
+  }
+
+  reserveCommit(...args: RegionArguments<'reserveCommit'>) {
+    return this.#call('reserveCommit', args);
   }
 
   prewrite(...args: RegionArguments<'prewrite'>) {

@@ -30,6 +30,7 @@ import type { RangeLock, RangeLockMode } from '../mvcc/range-lock.ts';
 import type { ScanPage } from '../mvcc/read.ts';
 import type { StatementOrder } from '../mvcc/statement-order.ts';
 import type { RecordCount } from '../txn/region-service.ts';
+import type { RangesScan } from '../txn/scan-ranges.ts';
 import type { ChangeNotices } from './change-notices.ts';
 
 /** The largest value: enough for a row that fills a packet of MySQL's default size. */
@@ -256,7 +257,13 @@ export interface Prefetcher {
     lookup?: EntryLayout,
   ): Promise<readonly ScanPage[]>;
   /** Like `ranges` for one range of an index, or one key. Returns undefined if there is nothing to fetch. */
-  lookUp(range: KeyRange, limit: number, reverse: boolean, lookup: EntryLayout): Promise<unknown> | undefined;
+  lookUp(
+    range: KeyRange,
+    limit: number,
+    reverse: boolean,
+    lookup: EntryLayout | undefined,
+    scan?: RangesScan,
+  ): Promise<unknown> | undefined;
 }
 
 /** Takes locks in batches for a statement that is about to request them one by one (see `tentative-locks.ts`). */
@@ -390,6 +397,11 @@ export interface TransactionRanges {
    * timestamp or later. Throws like `lockKeys`.
    */
   lock(locks: readonly RangeLock[], options: RangeLockOptions): ValueOrPromise<Ts | undefined>;
+  /**
+   * Returns a scan for `Prefetcher.lookUp` that also tries to lock the range, or undefined if that cannot help. The caller
+   * then reads and locks as usual, which needs no request if the attempt has succeeded.
+   */
+  lockingScan(range: KeyRange, mode: RangeLock['mode']): RangesScan | undefined;
   /**
    * Waits until no other transaction has a range lock on the table keys that were written without a lock since the last
    * call, and makes later range locks on them wait. Without this call, the commit of a small transaction fails with

@@ -323,6 +323,11 @@ export class ClientTransaction implements Transaction {
           return changedTs;
         });
       },
+      lockingScan: (range, mode) => {
+        // The transaction's own writes decide which parts count as gaps, and the store does not know them.
+        const isUnwritten = this.#buffer.view(range, false).next().done === true;
+        return isUnwritten ? this.#openRangeLocks().lockingScan(range, mode) : undefined;
+      },
       announceWrites: () => this.#announceWrites(),
       forgetSince: (ts) => this.#rangeLocks?.forgetSince(ts),
     };
@@ -347,6 +352,8 @@ export class ClientTransaction implements Transaction {
       start: this,
       waiter: this.#waiter,
       areLocked: this.#hasRangeLocks,
+      combinesRequests:
+        this.#hasRangeLocks && this.#context.router.isRemote && this.#features.has('combined-range-requests'),
       beforeRemoteLock: () => this.#heartBeats.add(this),
     });
     return this.#rangeLocks;

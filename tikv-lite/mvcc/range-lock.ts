@@ -14,7 +14,7 @@
  * and never on gaps, as in InnoDB. A shared lock on one row is a range lock on one key.
  */
 
-import type { KeyRange, Ts } from '../../base/index.ts';
+import { type KeyRange, type KvPair, nextKey, type Ts } from '../../base/index.ts';
 
 /** From the weakest to the strongest. Each includes the ones before it. */
 export const RANGE_LOCK_MODES = ['gap', 'shared', 'exclusive'] as const;
@@ -29,6 +29,19 @@ export interface RangeLock {
 export interface RangeRead {
   readonly range: KeyRange;
   readonly sinceTs: Ts;
+}
+
+/** Returns the locks of a reader that has found `pairs`, in either order, and nothing else in the range. */
+export function locksOfPage(range: KeyRange, pairs: readonly KvPair[], mode: RangeLockMode): readonly RangeLock[] {
+  const [first, last] = [pairs[0]?.key, pairs.at(-1)?.key];
+  if (first === undefined || last === undefined) return [{ range, mode: 'gap' }];
+  const [low, high] = first < last ? [first, last] : [last, first];
+  const locks: RangeLock[] = [
+    { range: { start: range.start, end: low }, mode: 'gap' },
+    { range: { start: low, end: nextKey(high) }, mode },
+    { range: { start: nextKey(high), end: range.end }, mode: 'gap' },
+  ];
+  return locks.filter((lock) => lock.range.start !== lock.range.end);
 }
 
 export function areInConflict(a: RangeLockMode, b: RangeLockMode): boolean {

@@ -32,7 +32,12 @@ import { atMostUint32, bypassOf, contextFromProto, keysFromBytes, NO_BYTES, rang
 import { ingestFromProto } from './convert/ingest.ts';
 import { keyErrorToProto, lockInfoToProto } from './convert/key-error.ts';
 import { flushFromProto, prewriteFromProto } from './convert/prewrite.ts';
-import { checkRangesFromProto, lockRangesFromProto, releaseRangesFromProto } from './convert/range-locks.ts';
+import {
+  checkRangesFromProto,
+  lockRangesFromProto,
+  releaseRangesFromProto,
+  reserveCommitFromProto,
+} from './convert/range-locks.ts';
 import { pagesToProto, scanRangesFromProto } from './convert/scan-ranges.ts';
 import { txnStatusToProto } from './convert/txn-status.ts';
 import { lockPessimistically } from './pessimistic-lock-command.ts';
@@ -232,6 +237,11 @@ export function txnCommands({ kv, store, owners, logger }: TxnCommandParts) {
     checkRanges: answering(kvrpcpb.CheckRangesResponse, async (request: kvrpcpb.CheckRangesRequest) =>
       errorOf(await kv.handle(contextFromProto(request.context), 'checkRanges', [checkRangesFromProto(request)])),
     ),
+    reserveCommit: answering(kvrpcpb.ReserveCommitResponse, async (request: kvrpcpb.ReserveCommitRequest) => ({
+      minCommitTs: await kv.handle(contextFromProto(request.context), 'reserveCommit', [
+        reserveCommitFromProto(request),
+      ]),
+    })),
     releaseRanges: answering(kvrpcpb.ReleaseRangesResponse, async (request: kvrpcpb.ReleaseRangesRequest) => {
       await kv.handle(contextFromProto(request.context), 'releaseRanges', [releaseRangesFromProto(request)]);
       return {};

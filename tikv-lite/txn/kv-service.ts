@@ -26,7 +26,7 @@ export interface RequestContext {
 }
 
 /** The commands that can be sent over the network. */
-export type RegionMethod = Exclude<keyof RegionService, 'range' | 'shortcuts'>;
+export type RegionMethod = Exclude<keyof RegionService, 'range' | 'shortcuts' | 'leaderStoreId'>;
 export type RegionArguments<M extends RegionMethod> = Parameters<RegionService[M]>;
 export type RegionReply<M extends RegionMethod> = Awaited<ReturnType<RegionService[M]>>;
 

@@ -12,14 +12,15 @@ import type { KvReader } from '../kv/kv-engine.ts';
 import type { KeyError } from '../mvcc/key-error.ts';
 import { type Lock, lockInfo } from '../mvcc/lock.ts';
 import type { RangeLock, RangeLockMode, RangeRead } from '../mvcc/range-lock.ts';
-import type { RegionKv } from '../raftstore/region-kv.ts';
+import { RegionError, type RegionKv } from '../raftstore/region-kv.ts';
 import type { ConcurrencyManager } from './concurrency-manager.ts';
 import type { LockTable } from './lock-table.ts';
 import { type Awaited, type LockWaits, MAX_WAIT_MS } from './lock-waits.ts';
 import { RangeChecks } from './range-checks.ts';
 import { RangeLockLifetime } from './range-lock-lifetime.ts';
 import { type Conflict, RangeHolder, type RangeLockTable } from './range-lock-table.ts';
-import { checkKeys, checkRange, epochNotMatch, tooManyWait } from './region-checks.ts';
+import type { RangeWatch } from './range-watches.ts';
+import { checkKeys, checkRange, tooManyWait } from './region-checks.ts';
 import type {
   CheckRangesRequest,
   Done,
@@ -241,27 +242,28 @@ export class LeaderRangeLocks {
     return key === undefined ? { kind: 'ok' } : failed(lostLock(key));
   }
 
-  /**
-   * Runs a one-phase commit if the ranges are unchanged, and keeps them so until it has ended. `commit` must call its
-   * argument in the step in which it chooses the commit_ts.
-   */
-  async whileUnchanged<R>(
-    startTs: Ts,
-    reads: readonly RangeRead[],
-    commit: (checkEpoch: () => void) => ValueOrPromise<R>,
-  ): Promise<R | { readonly kind: 'failed'; readonly errors: readonly KeyError[] }> {
-    const { kv } = this.#parts;
+  /** The watch does not depend on the transaction's locks, which may have been lost or may expire meanwhile. */
+  watch(startTs: Ts, reads: readonly RangeRead[]): RangeWatch {
+    const { kv, read } = this.#parts;
     const { version } = kv.epoch;
     const guard = this.#guard(startTs, reads);
-    try {
-      const key = await this.#checks.firstChanged(reads, startTs);
-      if (key !== undefined) return { kind: 'failed', errors: [lostLock(key)] };
-      return await commit(() => {
-        if (kv.epoch.version !== version) throw epochNotMatch(kv);
-      });
-    } finally {
-      this.lifetime.drop(guard);
-    }
+    let wasUnchanged = false;
+    return {
+      searched: this.#checks.firstChanged(reads, startTs, { isBrief: true }).then((key) => {
+        wasUnchanged = key === undefined;
+      }, ignoreRegionError),
+      isUnchanged: () => {
+        try {
+          // Only a leader with a lease may read, so no other store has written to the region.
+          read();
+          return wasUnchanged && kv.epoch.version === version;
+        } catch (error) {
+          ignoreRegionError(error);
+          return false;
+        }
+      },
+      close: () => this.lifetime.drop(guard),
+    };
   }
 
   release({ startTs, commitTs, range, expires }: ReleaseRangesRequest): ValueOrPromise<void> {
@@ -284,6 +286,10 @@ export class LeaderRangeLocks {
     if (holder.quietChecks !== undefined) concurrency.endedRangeHolders.add(startTs);
     this.lifetime.drop(holder);
   }
+}
+
+function ignoreRegionError(error: unknown): void {
+  if (!(error instanceof RegionError)) throw error;
 }
 
 function modeAt({ locks }: RangeLockRequest, key: Key): RangeLockMode | 'write' {

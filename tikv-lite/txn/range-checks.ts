@@ -54,8 +54,11 @@ export class RangeChecks {
     return false;
   }
 
-  /** Returns the start of a range that another transaction has changed or is committing a change to, if there is one. */
-  async firstChanged(reads: readonly RangeRead[], ownTs: Ts): Promise<Key | undefined> {
+  /**
+   * Returns the start of a range that another transaction has changed or is committing a change to, if there is one. With
+   * `isBrief`, a range that takes more than one step to search counts as changed.
+   */
+  async firstChanged(reads: readonly RangeRead[], ownTs: Ts, { isBrief = false } = {}): Promise<Key | undefined> {
     const { kv, locks, read } = this.#parts;
     const { version } = kv.epoch;
     for (const { range } of reads) checkRange(kv, range);
@@ -66,18 +69,19 @@ export class RangeChecks {
       if (locks.stored.mayHoldIn(range, ownTs) && (await locks.stored.firstOfOthers(read, range, ownTs)) !== undefined)
         return range.start;
     }
-    for (const { range, sinceTs } of reads) if (await this.#hasChanged(range, sinceTs, ownTs)) return range.start;
+    for (const { range, sinceTs } of reads)
+      if (await this.#hasChanged(range, sinceTs, ownTs, isBrief)) return range.start;
     read();
     if (kv.epoch.version !== version) throw epochNotMatch(kv);
     return undefined;
   }
 
-  async #hasChanged(whole: KeyRange, sinceTs: Ts, ownTs: Ts): Promise<boolean> {
+  async #hasChanged(whole: KeyRange, sinceTs: Ts, ownTs: Ts, isBrief: boolean): Promise<boolean> {
     const { newest, read, timers } = this.#parts;
     if (newest.isUnchangedSince(whole, sinceTs)) return false;
     for (let range = whole; ; await yieldNow(timers)) {
       const found = await searchChanges(read(), { range, sinceTs }, ownTs);
-      if (typeof found === 'string') return found === 'changed';
+      if (typeof found === 'string' || isBrief) return found !== 'unchanged';
       range = found;
     }
   }

@@ -26,6 +26,7 @@ import { DeadlockService, type DeadlockServiceOptions } from './deadlock-service
 import { DeferredCommits } from './deferred-commits.ts';
 import type { LockTable } from './lock-table.ts';
 import type { LockWait } from './lock-waits.ts';
+import { RangeWatches } from './range-watches.ts';
 import { TransactionRegion } from './transaction-region.ts';
 
 export interface RegionHostOptions {
@@ -58,6 +59,7 @@ interface Start {
 
 export class RegionHost implements RegionObserver {
   readonly concurrency: ConcurrencyManager;
+  readonly #watches = new RangeWatches((key) => this.floor(key));
   readonly #options: RegionHostOptions;
   readonly #regions = new Map<RegionId, TransactionRegion>();
   /** The regions sorted by start key, rebuilt lazily after a change. */
@@ -226,7 +228,16 @@ export class RegionHost implements RegionObserver {
     const { timers, oracle, lockTable, shortcuts } = this.#options;
     const settled = (): void => this.#started(kv.regionId);
     const { concurrency } = this;
-    const region = new TransactionRegion({ kv, concurrency, timers, oracle, locks: lockTable?.(), settled, shortcuts });
+    const region = new TransactionRegion({
+      watches: this.#watches,
+      kv,
+      concurrency,
+      timers,
+      oracle,
+      locks: lockTable?.(),
+      settled,
+      shortcuts,
+    });
     this.#regions.set(kv.regionId, region);
     this.#sorted = undefined;
     return region;

@@ -5,7 +5,7 @@
  * Every call may throw or reject with RegionError. The client then reroutes, backs off, or reports 'undetermined'.
  */
 
-import type { Key, KeyRange, KvPair, TableId, Ts, ValueOrPromise } from '../../base/index.ts';
+import type { Key, KeyRange, KvPair, StoreId, TableId, Ts, ValueOrPromise } from '../../base/index.ts';
 import type { FixedWidthPairs } from '../../engine/index.ts';
 import type { CoprocessorReply, CoprocessorRequest } from '../coprocessor/request.ts';
 import type { SecondaryLocks } from '../mvcc/commands/check-secondary-locks.ts';
@@ -79,6 +79,13 @@ export interface CheckRangesRequest {
   readonly lockedKeys: readonly Key[];
 }
 
+export const MAX_RESERVED_KEYS = 256;
+
+export interface ReserveCommitRequest extends Pick<PrewriteRequest, 'primary' | 'startTs' | 'lockTtlMs'> {
+  /** The keys of the mutations, in their order. */
+  readonly keys: readonly Key[];
+}
+
 export interface ReleaseRangesRequest extends Pick<RangeLockRequest, 'startTs' | 'expires'> {
   /** NO_TS if the transaction has written nothing. */
   readonly commitTs: Ts;
@@ -140,6 +147,8 @@ export interface RegionShortcuts {
 
 export interface RegionService {
   readonly range: KeyRange;
+  /** In a cluster, the store that the client takes for the leader. */
+  readonly leaderStoreId?: StoreId;
   /** Absent for a region in another process, and when the store has its shortcuts turned off. */
   readonly shortcuts?: RegionShortcuts | undefined;
 
@@ -166,6 +175,11 @@ export interface RegionService {
   /** Evaluates a DAG over the region. Returns a lock if one blocks the first read. */
   coprocessor(request: CoprocessorRequest): ValueOrPromise<CoprocessorReply | LockedRead>;
 
+  /**
+   * Returns a timestamp from which on a one-phase prewrite that follows soon may choose its commit_ts, or NO_TS if the
+   * keys are busy. Only stores with the feature 'combined-range-requests' know it.
+   */
+  reserveCommit(request: ReserveCommitRequest): ValueOrPromise<Ts>;
   prewrite(request: PrewriteRequest): ValueOrPromise<PrewriteReply>;
   /**
    * Writes the locks of a pipelined transaction that is still running. Locks of an equal or later generation are kept.

@@ -1,7 +1,9 @@
 /** Reads the first page of each of many small ranges of one region, so that a client needs only one request for them. */
 
-import type { KeyRange, KvPair, Ts } from '../../base/index.ts';
+import type { Key, KeyRange, KvPair, Ts } from '../../base/index.ts';
 import type { EntryLayout } from '../../engine/index.ts';
+import { isSingleKey } from '../kv/key-tree.ts';
+import { locksOfPage, type RangeLockMode } from '../mvcc/range-lock.ts';
 import { LockedRead, type ReadTs, type ScanPage } from '../mvcc/read.ts';
 import type { RegionService } from './region-service.ts';
 
@@ -20,6 +22,8 @@ export interface ScanRangesRequest {
   readonly bypass: ReadonlySet<Ts> | undefined;
   /** The ranges are in an index with this layout, and the caller will also read the rows of the entries. */
   readonly lookup?: EntryLayout | undefined;
+  /** Asks the leader to lock the first range too, if it has fewer than `limit` pairs and that needs no wait. */
+  readonly lock?: { readonly startTs: Ts; readonly mode: RangeLockMode } | undefined;
 }
 
 export interface ScanRangesReply {
@@ -27,11 +31,33 @@ export interface ScanRangesReply {
   readonly pages: readonly ScanPage[];
   /** Some of the rows of a lookup (`index-lookup.ts`). The caller reads the others itself. */
   readonly records: readonly KvPair[];
+  /** The transaction holds the `locksOfPage` of the first range, which is unchanged. Otherwise it may hold them or not. */
+  readonly isLocked?: boolean | undefined;
+}
+
+/** Sends a request to a region. */
+export type RangesScan = (region: RegionService, request: ScanRangesRequest) => Promise<ScanRangesReply>;
+
+/** Like `scanRanges`, on a leader, which also serves `lock`. */
+export async function scanAndLock(region: RegionService, request: ScanRangesRequest): Promise<ScanRangesReply> {
+  const reply = await scanRanges(region, request);
+  const { lock, limit, at } = request;
+  const [range, page] = [request.ranges[0], reply.pages[0]];
+  if (lock === undefined || range === undefined || page === undefined) return reply;
+  if (page.rest !== undefined || page.pairs.length >= limit) return reply;
+  const locks = locksOfPage(range, page.pairs, lock.mode);
+  const wanted = { startTs: lock.startTs, locks, intents: [], readTs: at.ts, isInstant: false, expires: true };
+  const granted = await region.lockRanges(wanted, 0);
+  return { ...reply, isLocked: granted.kind === 'locked' && !granted.mayHaveChanged };
+}
+
+function pageOfKey(key: Key, value: Uint8Array | undefined | LockedRead): ScanPage | LockedRead {
+  return value instanceof LockedRead ? value : { pairs: value === undefined ? [] : [{ key, value }], rest: undefined };
 }
 
 /** A range that begins with a lock is returned unread. */
 export async function scanRanges(
-  region: Pick<RegionService, 'scan'>,
+  region: Pick<RegionService, 'get' | 'scan'>,
   { ranges, at, limit, reverse, bypass }: ScanRangesRequest,
 ): Promise<ScanRangesReply> {
   const pages: ScanPage[] = [];
@@ -39,7 +65,9 @@ export async function scanRanges(
   let keys = 0;
   let bytes = 0;
   for (const range of ranges.slice(0, MAX_RANGES)) {
-    const read = await region.scan(range, at, pageKeys, reverse, bypass);
+    const read = isSingleKey(range)
+      ? pageOfKey(range.start, await region.get(range.start, at, bypass))
+      : await region.scan(range, at, pageKeys, reverse, bypass);
     const page = read instanceof LockedRead ? { pairs: [], rest: range } : read;
     keys += page.rest === undefined ? page.pairs.length : pageKeys;
     for (const { key, value } of page.pairs) bytes += key.length + value.length;

@@ -48,9 +48,11 @@ import { type ResolveLockRequest, resolveLock } from '../mvcc/commands/resolve-l
 import { batchRollback, cleanup } from '../mvcc/commands/rollback.ts';
 import { DATA_FAMILY, familyRange, HISTORY_FAMILY, LOCK_FAMILY, plainUserKey, STATUS_FAMILY } from '../mvcc/keys.ts';
 import { decodeLock, type Lock, type LockInfo, lockInfo } from '../mvcc/lock.ts';
+import type { RangeRead } from '../mvcc/range-lock.ts';
 import type { ReadTs } from '../mvcc/read.ts';
 import type { MvccReader } from '../mvcc/reader.ts';
 import { RegionError, type RegionKv } from '../raftstore/region-kv.ts';
+import { CommitReservations } from './commit-reservations.ts';
 import type { ConcurrencyManager } from './concurrency-manager.ts';
 import { collectSlice } from './garbage.ts';
 import { LargeCommits } from './large-commits.ts';
@@ -62,7 +64,8 @@ import { LeaderWrites, MAX_PROPOSAL_BYTES, toDone } from './leader-writes.ts';
 import { LockTable } from './lock-table.ts';
 import { type LockWait, LockWaits } from './lock-waits.ts';
 import { type RangeHolder, RangeLockTable } from './range-lock-table.ts';
-import { checkRange, epochNotMatch, notServing } from './region-checks.ts';
+import { afterValidation, type RangeWatch, RangeWatches } from './range-watches.ts';
+import { checkKeys, checkRange, epochNotMatch, notServing } from './region-checks.ts';
 import type {
   CheckRangesRequest,
   Done,
@@ -78,8 +81,9 @@ import type {
   RegionService,
   RegionShortcuts,
   ReleaseRangesRequest,
+  ReserveCommitRequest,
 } from './region-service.ts';
-import { type ScanRangesRequest, scanRanges } from './scan-ranges.ts';
+import { type ScanRangesRequest, scanAndLock } from './scan-ranges.ts';
 
 const LOAD_PAGE = 1024;
 /** A one-phase commit of more keys reads them ahead, yielding between slices. */
@@ -92,6 +96,8 @@ export interface TransactionRegionParts {
   readonly timers: Timers;
   readonly oracle: TimestampOracle;
   readonly locks?: LockTable | undefined;
+  /** Those of the store. The default knows only this region. */
+  readonly watches?: RangeWatches | undefined;
   /** Called when the region serves, or never will. */
   readonly settled?: (() => void) | undefined;
   /** False turns off all caches and shortcuts (see tikv-lite/README.md). The default is true. */
@@ -113,10 +119,12 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
   readonly #locks: LockTable;
   readonly #rangeTable: RangeLockTable;
   readonly #ranges: LeaderRangeLocks;
+  readonly #watches: RangeWatches;
   readonly #waits: LockWaits;
   readonly #reads: LeaderReads;
   readonly #writes: LeaderWrites;
   readonly #pessimistic: LeaderLocks;
+  readonly #reservations: CommitReservations;
   readonly #large: LargeCommits;
   readonly #timers: Timers;
   readonly #oracle: TimestampOracle;
@@ -154,6 +162,7 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
     this.#settled = parts.settled;
     this.#locks = parts.locks ?? new LockTable();
     this.#rangeTable = new RangeLockTable(parts.timers);
+    this.#watches = parts.watches ?? new RangeWatches(() => this);
     this.#waits = new LockWaits(parts.timers, parts.concurrency, parts.maxLockWaits);
     this.#reads = new LeaderReads({
       kv: this.#kv,
@@ -200,6 +209,13 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
       timers: this.#timers,
       read: () => this.#read(),
       isHandingOver: () => this.#pessimistic.isHandingOver,
+    });
+    this.#reservations = new CommitReservations({
+      ...parts,
+      locks: this.#locks,
+      ranges: this.#rangeTable,
+      latches: this.#latches,
+      writes: this.#writes,
     });
     this.#large = new LargeCommits({
       ...parts,
@@ -258,6 +274,7 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
     this.#isClosed = true;
     this.#waits.close();
     this.#ranges.lifetime.close();
+    this.#reservations.close();
     this.#announceServing();
   }
 
@@ -267,6 +284,7 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
     this.#ended = reason;
     this.#waits.close(reason);
     this.#ranges.lifetime.close();
+    this.#reservations.close();
     this.#announceServing();
   }
 
@@ -468,7 +486,7 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
   }
 
   scanRanges(request: ScanRangesRequest): ReturnType<RegionService['scanRanges']> {
-    return scanRanges(this, request);
+    return scanAndLock(this, request);
   }
 
   scanCached(ranges: readonly KeyRange[], at: ReadTs, limit: number): readonly KvPair[] | undefined {
@@ -504,20 +522,33 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
 
   // Writes.
 
-  prewrite(request: PrewriteRequest): ValueOrPromise<PrewriteReply> {
-    const { reads, startTs } = request;
-    if (reads === undefined) return this.#prewrite(request, undefined);
-    return this.#ranges.whileUnchanged(startTs, reads, (checkEpoch) => this.#prewrite(request, checkEpoch));
+  reserveCommit(request: ReserveCommitRequest): Ts {
+    checkKeys(this.#kv, request.keys);
+    this.#read();
+    return this.#isSynced ? this.#reservations.reserve(request, this.#kv.epoch.version) : NO_TS;
   }
 
-  #prewrite(request: PrewriteRequest, checkEpoch: (() => void) | undefined): ValueOrPromise<PrewriteReply> {
+  prewrite(request: PrewriteRequest): ValueOrPromise<PrewriteReply> {
+    const reserved = this.#reservations.claim(request);
+    if (reserved !== undefined)
+      return this.#reservations
+        .run(reserved, (reader, maxTs) =>
+          this.#prewriteAndPublish(reader, this.#withChecks(request), keysOf(request), maxTs),
+        )
+        .then((result) => this.#finishPrewrite(request, result, reserved.ticket));
+    const { reads, startTs } = request;
+    if (reads === undefined) return this.#prewrite(request, undefined);
+    return this.#watches.during(startTs, reads, (areUnchanged) => this.#prewrite(request, areUnchanged));
+  }
+
+  #prewrite(request: PrewriteRequest, areUnchanged: (() => boolean) | undefined): ValueOrPromise<PrewriteReply> {
     const promisesCommitTs = request.tryOnePc || request.secondaries !== undefined;
     if (promisesCommitTs && !this.#isSynced) return { kind: 'max-timestamp-not-synced' };
     const isLong = request.tryOnePc && request.areKeysNew !== true && request.mutations.length > MANY_MUTATIONS;
     const keys = keysOf(request);
     const step = (reader: MvccReader): PrewriteResult => {
-      checkEpoch?.();
-      return this.#prewriteAndPublish(reader, this.#withChecks(request), keys);
+      const allowed = areUnchanged ? afterValidation(request, areUnchanged(), this.#concurrency.maxTs) : request;
+      return this.#prewriteAndPublish(reader, this.#withChecks(allowed), keys);
     };
     const keysToRead = (reader: MvccReader): readonly Key[] =>
       keysLookedAt(reader, this.#concurrency.maxTs, this.#withChecks(request));
@@ -537,8 +568,13 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
   }
 
   /** Runs synchronously, so that no read can come between choosing a commit_ts and publishing the lock. */
-  #prewriteAndPublish(reader: MvccReader, request: PrewriteRequest, keys: readonly Key[]): PrewriteResult {
-    let result = prewrite(reader, this.#concurrency.maxTs, request);
+  #prewriteAndPublish(
+    reader: MvccReader,
+    request: PrewriteRequest,
+    keys: readonly Key[],
+    maxTs = this.#concurrency.maxTs,
+  ): PrewriteResult {
+    let result = prewrite(reader, maxTs, request);
     if (result.kind === 'one-pc' && result.changes.sizeBytes > MAX_PROPOSAL_BYTES) {
       const asTwoPhase = { ...request, tryOnePc: false, secondaries: undefined };
       result = prewrite(reader, this.#concurrency.maxTs, asTwoPhase);
@@ -620,6 +656,7 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
 
   commit(request: CommitRequest): ValueOrPromise<Done> {
     if (request.from !== undefined) this.#locks.stored.begin(request.startTs, request.from);
+    if (request.isSecondary === true) this.#ranges.decided(request.startTs, request.commitTs);
     const run = (reader: MvccReader, keys: readonly Key[]): CommandResult => commit(reader, { ...request, keys });
     const done = this.#writes.inChunks(request.keys, run, { isDeferrable: request.isSecondary });
     return chain(done, (reply) => {
@@ -717,6 +754,7 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
   }
 
   pessimisticRollback(request: PessimisticRollbackRequest): ValueOrPromise<void> {
+    this.#reservations.cancel(request.startTs);
     return this.#pessimistic.rollback(request);
   }
 
@@ -730,6 +768,10 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
 
   checkRanges(request: CheckRangesRequest): Promise<Done> {
     return this.#ranges.check(request);
+  }
+
+  watchRanges(startTs: Ts, reads: readonly RangeRead[]): RangeWatch {
+    return this.#ranges.watch(startTs, reads);
   }
 
   releaseRanges(request: ReleaseRangesRequest): ValueOrPromise<void> {

@@ -54,7 +54,7 @@ export const TRANSACTION_MARKS = [
   'scanLocks',
 ] as const;
 
-export const RANGE_MARKS = ['lockRanges', 'checkRanges', 'releaseRanges'] as const;
+export const RANGE_MARKS = ['lockRanges', 'checkRanges', 'releaseRanges', 'reserveCommit'] as const;
 
 /** Events between the gateway and the store of a node. */
 export const NODE_MARKS = ['local reply at once', 'local reply later', 'local call refused', 'local shortcut'] as const;

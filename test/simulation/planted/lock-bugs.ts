@@ -22,6 +22,8 @@ interface Omissions {
 
 function omitting({ dropsLock, dropsCheck }: Omissions): (service: KvService) => KvService {
   const altered = <M extends RegionMethod>(method: M, args: RegionArguments<M>): RegionArguments<M> => {
+    // The client then takes its locks with `lockRanges`.
+    if (method === 'scanRanges') return [{ ...(args[0] as object), lock: undefined }] as unknown as RegionArguments<M>;
     if (!['lockRanges', 'checkRanges', 'prewrite'].includes(method)) return args;
     const [request, ...rest] = args as unknown as [{ locks?: RangeLock[]; reads?: RangeRead[] }];
     const locks = request.locks?.filter((lock) => !dropsLock(lock));

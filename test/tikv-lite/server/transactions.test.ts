@@ -106,3 +106,25 @@ test('a store tells who waits for whose lock, and how long', async (context) => 
   assert.deepEqual((await ask()).entries, []);
   await waiter.rollback();
 });
+
+test('the prewrites for three regions of one store leave in one message, and so do the commits', async (context) => {
+  const encode = context.mock.method(tikvpb.BatchCommandsRequest, 'encode');
+  const cluster = await openNetworkedCluster(context, 1);
+  await put(cluster, ['a', '0']);
+  const region = cluster.nodes[0]!.node.store.regionOf(keyOf('a'))!;
+  const ids = await cluster.driver.askBatchSplit(region.region, 2);
+  await region.split(ids.map((each, at) => ({ ...each, splitKey: regionKeyOf(keyOf(['c', 'f'][at]!)) })));
+  for (const name of 'adg') await put(cluster, [name, '1']);
+  encode.mock.resetCalls();
+  await put(cluster, ['a', '2'], ['d', '2'], ['g', '2']);
+  await all(cluster);
+  const frames = encode.mock.calls.map(({ arguments: [{ requests }] }) => requests.map(({ cmd }) => cmd?.$case));
+  for (const command of ['prewrite', 'commit']) {
+    const counts = frames.map((frame) => frame.filter((name) => name === command).length);
+    assert.deepEqual(
+      counts.filter((count) => count > 0),
+      [3],
+      command,
+    );
+  }
+});

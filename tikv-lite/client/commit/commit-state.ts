@@ -50,6 +50,8 @@ export interface Committed {
 interface RequestMode {
   readonly tryOnePc: boolean;
   readonly minCommitTs: Ts;
+  /** The ranges are validated up to this timestamp, so a store must not choose a later one. */
+  readonly validatedTs?: Ts | undefined;
   readonly secondaries?: readonly Key[] | undefined;
   readonly reads?: readonly RangeRead[] | undefined;
 }
@@ -135,15 +137,16 @@ export class CommitState {
     // Below the safe point, conflicting deletions may have been garbage-collected. Pessimistic locks do not depend on
     // them.
     if (!isPessimistic) this.context.garbage.require(startTs);
+    if (mode.reads !== undefined) for (const { sinceTs } of mode.reads) this.context.garbage.require(sinceTs);
     return {
       mutations,
       primary: this.primary,
       startTs,
-      lockTtlMs: this.#lockTtlMs(mutations),
+      lockTtlMs: this.lockTtlMs(mutations),
       forUpdateTs: isPessimistic ? forUpdateTs : NO_TS,
       txnSize: this.few?.length ?? this.many!.length,
       minCommitTs: mode.minCommitTs === NO_TS ? leastCommitTs(this.committing) : mode.minCommitTs,
-      maxCommitTs: this.committing.bound?.allowedUntil ?? NO_TS,
+      maxCommitTs: earlier(this.committing.bound?.allowedUntil, mode.validatedTs) ?? NO_TS,
       secondaries: mode.secondaries,
       tryOnePc: mode.tryOnePc,
       reads: mode.reads,
@@ -152,7 +155,7 @@ export class CommitState {
     };
   }
 
-  #lockTtlMs(mutations: readonly Mutation[]): number {
+  lockTtlMs(mutations: readonly Mutation[]): number {
     const { isPessimistic, sizeBytes, isPrepared } = this.committing;
     if (isPrepared === true && mutations.some(({ key }) => key === this.primary)) return NEVER_EXPIRES;
     const ageMs = ageMsOf(this.context, this.committing);
@@ -160,6 +163,10 @@ export class CommitState {
     const bySize = Math.round(TTL_PER_ROOT_MIB_MS * Math.sqrt(sizeBytes / MIB));
     return Math.min(MANAGED_TTL_MS, Math.max(OPTIMISTIC_TTL_MS, bySize)) + ageMs;
   }
+}
+
+function earlier(a: Ts | undefined, b: Ts | undefined): Ts | undefined {
+  return a === undefined || (b !== undefined && b < a) ? b : a;
 }
 
 function choosePrimary(mutations: readonly Mutation[] | ManyMutations): Key {

@@ -4,12 +4,19 @@
  * process (`../../txn/large-commits.ts`). Every other transaction, and every one that the region declines, uses two phases.
  */
 
-import { isPromise, type Ts, type ValueOrPromise, yieldNow } from '../../../base/index.ts';
+import { isPromise, NO_TS, type Ts, type ValueOrPromise, yieldNow } from '../../../base/index.ts';
 import { rangeContains } from '../../kv/key-tree.ts';
 import type { Mutation } from '../../mvcc/commands/prewrite.ts';
+import type { RangeRead } from '../../mvcc/range-lock.ts';
 import { RegionError } from '../../raftstore/region-kv.ts';
-import type { LargeCommitBatch, PrewriteReply, RegionService } from '../../txn/region-service.ts';
+import {
+  type LargeCommitBatch,
+  MAX_RESERVED_KEYS,
+  type PrewriteReply,
+  type RegionService,
+} from '../../txn/region-service.ts';
 import { isRetryable, mayHaveRun, regionFailure, waitAfter } from '../failures.ts';
+import type { RangeLocks } from '../range-locks.ts';
 import { MAX_REMOTE_VALUE_BYTES } from '../storage.ts';
 import type { CommitState, Committed } from './commit-state.ts';
 import { asMany, type ManyMutations } from './mutations.ts';
@@ -28,6 +35,8 @@ const BATCHES_PER_SLICE = 32;
 export class OnePhaseCommit {
   readonly #state: CommitState;
   readonly #twoPhase: TwoPhaseCommit;
+  /** The commit_ts, if the client has chosen it and has validated the ranges up to it. */
+  #validatedTs: Ts | undefined;
 
   constructor(state: CommitState) {
     this.#state = state;
@@ -54,22 +63,63 @@ export class OnePhaseCommit {
     const last = few[few.length - 1]!.key;
     const { end } = first.range;
     if (end !== undefined && last >= end) return this.#twoPhase.run();
+    if (this.#validatedTs !== undefined) return this.#prewrite(first, few, this.#validatedTs, undefined);
     const { ranges } = this.#state.committing;
-    if (ranges?.needsValidation === true && ranges.readsWithin(first.range) === undefined) return this.#twoPhase.run();
+    const reads = ranges?.needsValidation === true ? ranges.readsFor([first]) : undefined;
+    if (ranges?.needsValidation === true && reads === undefined) return this.#validateFirst(first, few, ranges);
     const minCommitTs = this.#state.context.oracle.getTs();
-    if (!isPromise(minCommitTs)) return this.#prewrite(first, few, minCommitTs);
+    if (!isPromise(minCommitTs)) return this.#prewrite(first, few, minCommitTs, reads);
     return minCommitTs.then(
-      (late) => this.#prewrite(first, few, late),
+      (late) => this.#prewrite(first, few, late, reads),
       (error: unknown) => this.#twoPhase.giveUp(regionFailure(error)),
     );
   }
 
-  #prewrite(region: RegionService, few: readonly Mutation[], minCommitTs: Ts): ValueOrPromise<Committed> {
+  /** Chooses the commit_ts for ranges that the prewrite cannot validate (`../../txn/commit-reservations.ts`). */
+  async #validateFirst(region: RegionService, few: readonly Mutation[], ranges: RangeLocks): Promise<Committed> {
+    if (!ranges.combinesRequests || few.length > MAX_RESERVED_KEYS) return this.#twoPhase.run();
+    try {
+      const [reservedTs, nowTs] = await Promise.all([this.#reserve(region, few), this.#state.context.oracle.getTs()]);
+      // If an earlier attempt has committed, only a one-phase prewrite reports its commit_ts.
+      if (reservedTs !== NO_TS || this.#state.isOpen) {
+        const commitTs = reservedTs > nowTs ? reservedTs : nowTs;
+        await ranges.validate(commitTs);
+        this.#validatedTs = commitTs;
+      }
+    } catch (error) {
+      return this.#twoPhase.giveUp(regionFailure(error));
+    }
+    return this.#validatedTs === undefined ? this.#twoPhase.run() : this.run();
+  }
+
+  async #reserve(region: RegionService, few: readonly Mutation[]): Promise<Ts> {
+    const { context, committing, primary } = this.#state;
+    const keys = few.map(({ key }) => key);
+    try {
+      return await region.reserveCommit({
+        keys,
+        primary,
+        startTs: committing.startTs,
+        lockTtlMs: this.#state.lockTtlMs(few),
+      });
+    } catch (error) {
+      if (!isRetryable(error)) throw error;
+      context.router.failed(region, error);
+      return NO_TS;
+    }
+  }
+
+  #prewrite(
+    region: RegionService,
+    few: readonly Mutation[],
+    minCommitTs: Ts,
+    reads: readonly RangeRead[] | undefined,
+  ): ValueOrPromise<Committed> {
     let reply: ValueOrPromise<PrewriteReply>;
     try {
-      const { ranges } = this.#state.committing;
-      const reads = ranges?.needsValidation === true ? ranges.readsWithin(region.range) : undefined;
-      reply = region.prewrite(this.#state.request(few, { tryOnePc: true, minCommitTs, reads }));
+      reply = region.prewrite(
+        this.#state.request(few, { tryOnePc: true, minCommitTs, reads, validatedTs: this.#validatedTs }),
+      );
     } catch (error) {
       return this.#failed(region, error);
     }

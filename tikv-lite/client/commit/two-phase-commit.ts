@@ -8,10 +8,21 @@
  * If that write fails too, the outcome is 'undetermined'.
  */
 
-import { type Key, MAX_TS, NO_TS, recoverWith, reportIfBug, type Ts, within } from '../../../base/index.ts';
+import {
+  chain,
+  type Key,
+  type KeyRange,
+  MAX_TS,
+  NO_TS,
+  recoverWith,
+  reportIfBug,
+  type Ts,
+  within,
+} from '../../../base/index.ts';
 import type { CommitRequest } from '../../mvcc/commands/commit.ts';
 import type { Mutation } from '../../mvcc/commands/prewrite.ts';
 import type { KeyError } from '../../mvcc/key-error.ts';
+import type { RangeRead } from '../../mvcc/range-lock.ts';
 import type { Done, PrewriteReply, RegionService } from '../../txn/region-service.ts';
 import { type BackOff, MAX_CLEAN_UP_BACK_OFF_MS, MAX_COMMIT_BACK_OFF_MS } from '../back-off.ts';
 import { type ClientContext, newBackOff } from '../client-context.ts';
@@ -48,6 +59,8 @@ const HEART_BEAT_BYTES = 8 << 20;
 interface PrewriteMode {
   readonly isAsync: boolean;
   readonly minCommitTs: Ts;
+  /** The ranges that each prewrite of an async commit has to validate. */
+  readonly reads?: readonly RangeRead[] | undefined;
 }
 
 /** A slice of the mutations of a large transaction. */
@@ -69,6 +82,9 @@ export class TwoPhaseCommit implements HeartBeatSender {
   /** The keys that may be locked by now. A large transaction counts them in `#begun` instead. */
   #prewritten: Key[] = [];
   #begun = 0;
+  /** The regions in which a small transaction has prewritten keys. */
+  readonly #regions: KeyRange[] = [];
+  #isPrimaryCommitted = false;
   #hasLocks = false;
   /** The last wait for a range lock. */
   #rangeWaits = Promise.resolve();
@@ -113,9 +129,12 @@ export class TwoPhaseCommit implements HeartBeatSender {
     this.#prewritten = [];
     this.#begun = 0;
     try {
-      const isAsync = this.#fitsAsyncCommit();
+      const fits = this.#fitsAsyncCommit();
+      const validates = this.#state.committing.ranges?.needsValidation === true;
+      const reads = fits && validates ? await this.#carriedReads() : undefined;
+      const isAsync = fits && (!validates || reads !== undefined);
       const lowest = isAsync ? await this.#state.context.oracle.getTs() : NO_TS;
-      minCommitTs = await this.#prewritePieces({ isAsync, minCommitTs: lowest });
+      minCommitTs = await this.#prewritePieces({ isAsync, minCommitTs: lowest, reads });
     } catch (error) {
       return this.giveUp(regionFailure(error));
     }
@@ -126,9 +145,16 @@ export class TwoPhaseCommit implements HeartBeatSender {
     const committed = minCommitTs === undefined ? await this.#commitPrimary() : { commitTs: minCommitTs };
     const { background, router, timers } = this.#state.context;
     const finished = this.#commitAll(committed.commitTs).catch(reportIfBug);
+    this.#state.committing.ranges?.leaveToCommits(this.#regions, finished);
     await background.run(() => finished);
     if (this.#state.many !== undefined && !router.isRemote) await within(timers, SECONDARIES_WAIT_MS, finished);
     return committed;
+  }
+
+  async #carriedReads(): Promise<readonly RangeRead[] | undefined> {
+    const { committing, few = [] } = this.#state;
+    if (committing.ranges?.combinesRequests !== true) return undefined;
+    return committing.ranges.readsFor((await this.#batches(few)).map(({ region }) => region));
   }
 
   /** Returns the commit_ts of an async commit, or undefined for an ordinary two-phase commit. */
@@ -158,6 +184,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
     await inParallel(await this.#batches(mutations), this.#batch.atOnce, async (batch) => {
       this.#hasLocks ||= batch.mutations.some(({ op }) => op !== 'check-not-exists');
       begun?.push(...lockingKeys(batch.mutations));
+      if (begun !== undefined) this.#regions.push(batch.region.range);
       const promised = await this.#prewriteBatch(batch, { ...mode, isAsync });
       if (promised === undefined) isAsync = false;
       else if (promised > commitTs) commitTs = promised;
@@ -172,6 +199,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
         tryOnePc: false,
         minCommitTs: mode.minCommitTs,
         secondaries,
+        reads: mode.isAsync ? mode.reads : undefined,
       });
       let reply: PrewriteReply;
       try {
@@ -227,7 +255,11 @@ export class TwoPhaseCommit implements HeartBeatSender {
         }
         continue;
       }
-      if (done.kind === 'ok') return { commitTs };
+      if (done.kind === 'ok') {
+        this.#isPrimaryCommitted = true;
+        this.#committedIn(region);
+        return { commitTs };
+      }
       if (done.error.kind === 'commit-ts-expired') {
         commitTs = undefined;
         continue;
@@ -247,7 +279,12 @@ export class TwoPhaseCommit implements HeartBeatSender {
     return commitTs;
   }
 
-  /** Commits all keys. Committing the primary again is harmless. */
+  #committedIn({ range }: RegionService): void {
+    const { ranges } = this.#state.committing;
+    if (ranges?.combinesRequests === true) ranges.committedIn(range);
+  }
+
+  /** Commits the remaining keys. A large transaction commits its primary again, which is harmless. */
   #commitAll(commitTs: Ts): Promise<void> {
     const { startTs } = this.#state.committing;
     const backOff = newBackOff(this.#state.context, MAX_COMMIT_BACK_OFF_MS);
@@ -256,9 +293,12 @@ export class TwoPhaseCommit implements HeartBeatSender {
     const isSecondary = many === undefined && context.router.isRemote && !context.isTikv;
     const commit = (keys: readonly Key[], told?: Pick<CommitRequest, 'known' | 'from'>): Promise<void> =>
       forEachRegion(this.#state.context, keys, backOff, (region, group) =>
-        region.commit({ keys: group, startTs, commitTs, isSecondary, ...told }),
+        chain(region.commit({ keys: group, startTs, commitTs, isSecondary, ...told }), (done) => {
+          if (done.kind === 'ok') this.#committedIn(region);
+        }),
       );
-    if (many === undefined) return this.#lastOfAll(inKeyBatches(context, this.#keys(), commit));
+    const isLeft = (key: Key): boolean => !this.#isPrimaryCommitted || key !== this.#state.primary;
+    if (many === undefined) return this.#lastOfAll(inKeyBatches(context, this.#keys().filter(isLeft), commit));
     const { garbage, router } = this.#state.context;
     const commitPiece = ({ start, end, from }: Piece): Promise<void> => {
       if (router.trustsHints !== true || garbage.safePoint >= commitTs) return commit(many.keys(start, end));
@@ -369,8 +409,8 @@ export class TwoPhaseCommit implements HeartBeatSender {
   }
 
   #fitsAsyncCommit(): boolean {
-    const { sharesKeys, ranges, references } = this.#state.committing;
-    if (sharesKeys === true || ranges?.needsValidation === true || references !== undefined) return false;
+    const { sharesKeys, references } = this.#state.committing;
+    if (sharesKeys === true || references !== undefined) return false;
     if (this.#state.few === undefined || this.#state.few.length > ASYNC_COMMIT_MAX_KEYS) return false;
     let keyBytes = 0;
     for (const { key } of this.#state.few) keyBytes += key.length;

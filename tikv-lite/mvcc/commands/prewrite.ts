@@ -65,7 +65,7 @@ export interface PrewriteRequest {
   readonly assertionLevel?: 'off' | 'fast' | 'strict';
   /** Above 0: the number of the flush of a pipelined transaction (`flush.ts`). */
   readonly generation?: number;
-  /** For a one-phase commit: ranges of this region that no other transaction may have changed. */
+  /** All ranges that the transaction relies on. The store chooses a commit_ts only if it finds them unchanged. */
   readonly reads?: readonly RangeRead[] | undefined;
 }
 

@@ -30,7 +30,7 @@ import { contextToProto, NO_BYTES } from './basics.ts';
 import { ingestToProto } from './ingest.ts';
 import { keyErrorFromProto, lockInfoFromProto } from './key-error.ts';
 import { flushToProto, prewriteToProto } from './prewrite.ts';
-import { checkRangesToProto, lockRangesToProto, releaseRangesToProto } from './range-locks.ts';
+import { checkRangesToProto, lockRangesToProto, releaseRangesToProto, reserveCommitToProto } from './range-locks.ts';
 import { regionErrorFromProto } from './region-error.ts';
 import { pagesFromProto, scanRangesToProto } from './scan-ranges.ts';
 import { txnStatusFromProto } from './txn-status.ts';
@@ -255,6 +255,11 @@ const calls: { readonly [M in RegionMethod]: WireCall<M> } = {
     error === undefined ? { kind: 'locked', mayHaveChanged } : failedWith(error),
   ),
   checkRanges: call<'checkRanges', 'checkRanges'>('checkRanges', checkRangesToProto, doneOf),
+  reserveCommit: call<'reserveCommit', 'reserveCommit'>(
+    'reserveCommit',
+    reserveCommitToProto,
+    ({ minCommitTs }) => minCommitTs as Ts,
+  ),
   releaseRanges: call<'releaseRanges', 'releaseRanges'>('releaseRanges', releaseRangesToProto, () => undefined),
   txnHeartBeat: call<'txnHeartBeat', 'txnHeartBeat'>(
     'txnHeartBeat',

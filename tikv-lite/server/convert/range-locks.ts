@@ -1,15 +1,29 @@
 /** Converts the range lock requests to and from their kvrpcpb messages. */
 
-import { type KeyRange, keyToBytes, type Ts } from '../../../base/index.ts';
+import { type KeyRange, keyFromBytes, keyToBytes, type Ts } from '../../../base/index.ts';
 import type { kvrpcpb } from '../../../base/rpc/index.ts';
-import { RANGE_LOCK_MODES, type RangeRead } from '../../mvcc/range-lock.ts';
+import { RANGE_LOCK_MODES, type RangeLockMode, type RangeRead } from '../../mvcc/range-lock.ts';
 import type { RequestContext } from '../../txn/kv-service.ts';
 import { MAX_WAIT_MS } from '../../txn/lock-waits.ts';
-import type { CheckRangesRequest, RangeLockRequest, ReleaseRangesRequest } from '../../txn/region-service.ts';
+import type {
+  CheckRangesRequest,
+  RangeLockRequest,
+  ReleaseRangesRequest,
+  ReserveCommitRequest,
+} from '../../txn/region-service.ts';
 import { contextToProto, keysFromBytes, NO_BYTES, rangeOf } from './basics.ts';
 
 function bounds({ start, end }: KeyRange): kvrpcpb.KeyRange {
   return { startKey: keyToBytes(start), endKey: end === undefined ? NO_BYTES : keyToBytes(end) };
+}
+
+export function modeToProto(mode: RangeLockMode): kvrpcpb.RangeLock_Mode {
+  return RANGE_LOCK_MODES.indexOf(mode) as kvrpcpb.RangeLock_Mode;
+}
+
+/** An unknown mode counts as the strongest. */
+export function modeFromProto(mode: kvrpcpb.RangeLock_Mode): RangeLockMode {
+  return RANGE_LOCK_MODES[mode] ?? 'exclusive';
 }
 
 export function rangeReadToProto({ range, sinceTs }: RangeRead): kvrpcpb.RangeRead {
@@ -29,7 +43,7 @@ export function lockRangesToProto(
     context: contextToProto(context),
     startVersion: request.startTs,
     locks: request.locks.map(({ range, mode }) => ({
-      mode: RANGE_LOCK_MODES.indexOf(mode) as kvrpcpb.RangeLock_Mode,
+      mode: modeToProto(mode),
       ...bounds(range),
     })),
     intents: request.intents.map(keyToBytes),
@@ -40,13 +54,12 @@ export function lockRangesToProto(
   };
 }
 
-/** An unknown mode counts as the strongest. */
 export function lockRangesFromProto(request: kvrpcpb.LockRangesRequest): RangeLockRequest {
   return {
     startTs: request.startVersion as Ts,
     locks: request.locks.map(({ startKey, endKey, mode }) => ({
       range: rangeOf(startKey, endKey),
-      mode: RANGE_LOCK_MODES[mode] ?? 'exclusive',
+      mode: modeFromProto(mode),
     })),
     intents: keysFromBytes(request.intents),
     readTs: request.readTs as Ts,
@@ -88,5 +101,27 @@ export function releaseRangesFromProto(request: kvrpcpb.ReleaseRangesRequest): R
     commitTs: request.commitVersion as Ts,
     range: rangeOf(request.startKey, request.endKey),
     expires: true,
+  };
+}
+
+export function reserveCommitToProto(
+  context: RequestContext,
+  request: ReserveCommitRequest,
+): kvrpcpb.ReserveCommitRequest {
+  return {
+    context: contextToProto(context),
+    startVersion: request.startTs,
+    primaryLock: keyToBytes(request.primary),
+    keys: request.keys.map(keyToBytes),
+    lockTtl: BigInt(Math.ceil(request.lockTtlMs)),
+  };
+}
+
+export function reserveCommitFromProto(request: kvrpcpb.ReserveCommitRequest): ReserveCommitRequest {
+  return {
+    startTs: request.startVersion as Ts,
+    primary: keyFromBytes(request.primaryLock),
+    keys: keysFromBytes(request.keys),
+    lockTtlMs: Number(request.lockTtl),
   };
 }

@@ -7,6 +7,7 @@ import { readTsOf } from '../../mvcc/read.ts';
 import type { RequestContext } from '../../txn/kv-service.ts';
 import type { ScanRangesReply, ScanRangesRequest } from '../../txn/scan-ranges.ts';
 import { bypassOf, contextToProto } from './basics.ts';
+import { modeFromProto, modeToProto } from './range-locks.ts';
 
 function rangeToProto({ start, end }: KeyRange): kvrpcpb.KeyRange {
   return { startKey: keyToBytes(start), endKey: endToProto(end) };
@@ -20,6 +21,7 @@ export function scanRangesToProto(context: RequestContext, request: ScanRangesRe
     limit: request.limit,
     reverse: request.reverse,
     lookup: request.lookup && { ...request.lookup, descending: [...request.lookup.descending] },
+    lock: request.lock && { startVersion: request.lock.startTs, mode: modeToProto(request.lock.mode) },
   };
 }
 
@@ -31,6 +33,7 @@ export function scanRangesFromProto(request: kvrpcpb.ScanRangesRequest): ScanRan
     reverse: request.reverse,
     bypass: bypassOf(request.context),
     lookup: request.lookup,
+    lock: request.lock && { startTs: request.lock.startVersion as Ts, mode: modeFromProto(request.lock.mode) },
   };
 }
 
@@ -42,19 +45,21 @@ function pairsFromProto(pairs: readonly kvrpcpb.KvPair[]): KvPair[] {
   return pairs.map(({ key, value }) => ({ key: keyFromBytes(key), value }));
 }
 
-export function pagesToProto({ pages, records }: ScanRangesReply): kvrpcpb.ScanRangesResponse {
+export function pagesToProto({ pages, records, isLocked = false }: ScanRangesReply): kvrpcpb.ScanRangesResponse {
   return {
     pages: pages.map(({ pairs, rest }) => ({ pairs: pairsToProto(pairs), rest: rest && rangeToProto(rest) })),
     records: pairsToProto(records),
+    isLocked,
   };
 }
 
-export function pagesFromProto({ pages, records }: kvrpcpb.ScanRangesResponse): ScanRangesReply {
+export function pagesFromProto({ pages, records, isLocked }: kvrpcpb.ScanRangesResponse): ScanRangesReply {
   return {
     pages: pages.map(({ pairs, rest }) => ({
       pairs: pairsFromProto(pairs),
       rest: rest && rangeFromProto(rest.startKey, rest.endKey),
     })),
     records: pairsFromProto(records),
+    isLocked,
   };
 }

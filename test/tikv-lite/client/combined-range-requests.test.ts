@@ -1,0 +1,268 @@
+/** Tests the requests that lock, validate or release ranges on the side: scans, prewrites and commits. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { defined, FEATURES, featuresAt, type StoreId, type Ts } from '../../../base/index.ts';
+import { StoreUnreachableError, type Transaction } from '../../../tikv-lite/index.ts';
+import { bytes, key, text } from './cluster.ts';
+import { type Client, Stores } from './stores.ts';
+
+const RANGE = { start: key('c'), end: key('f') };
+const VERSION: number = FEATURES['combined-range-requests'];
+
+/** The first store leads three regions. The holder's range is in the first, and its writes are in the others. */
+async function open({ version = VERSION, moves = false } = {}) {
+  const stores = await Stores.open({ seed: 1, stores: moves ? 2 : 1 });
+  const [own, other] = [stores.client(), stores.client()];
+  await stores.moveLeader('a', 1);
+  for (const at of ['m', 'w']) await stores.split(at);
+  for (const at of ['a', 'm', 'w']) await stores.moveLeader(at, 1);
+  await stores.write(own.storage, { e: 'old', n: 'old', x: 'old' });
+  await stores.world.run(30);
+  const settle = <T>(work: () => T) => stores.world.settle((async () => await work())());
+  const options = { mode: 'pessimistic', maxMemoryBytes: 1 << 20, features: featuresAt(version) } as const;
+  const holder = own.storage.begin(await stores.now(own.storage), options);
+  const prepare = (names: readonly string[]) =>
+    settle(async () => {
+      await lockRange(holder);
+      await holder.lockKeys(names.map(key), { forUpdateTs: holder.startTs, waitTimeoutMs: 0, returnValues: true });
+      for (const name of names) holder.put(key(name), bytes('new'));
+      own.wire.calls.clear();
+    });
+  const regionAt = (name: string) => defined(stores.host(1 as StoreId).floor(key(name)), 'a region');
+  const { startTs } = holder;
+  const loseLock = () =>
+    settle(() => regionAt('c').releaseRanges({ startTs, commitTs: startTs, range: RANGE, expires: false }));
+  const intrude = () => stores.write(other.storage, { d: 'new' });
+  return { stores, own, other, holder, settle, prepare, regionAt, loseLock, intrude };
+}
+
+function lockRange({ ranges, startTs }: Transaction) {
+  return ranges?.lock([{ range: RANGE, mode: 'gap' }], { readTs: startTs, waitTimeoutMs: 0 });
+}
+
+function scanAndLock({ ranges, prefetcher }: Transaction, limit = 10) {
+  return prefetcher?.lookUp(RANGE, limit, false, undefined, ranges?.lockingScan(RANGE, 'shared'));
+}
+
+function dieAfterPrewrites({ wire }: Client): void {
+  wire.beforeCall = (method, storeId) => {
+    if (method !== 'prewrite') throw new StoreUnreachableError(storeId, 'the client is cut off', false);
+  };
+}
+
+for (const writes of [['n'], ['n', 'x']]) {
+  test(`writing ${writes} needs no separate check if a lost range is unchanged`, async () => {
+    const { own, holder, settle, prepare, loseLock } = await open();
+    await prepare(writes);
+    await loseLock();
+    await settle(() => holder.commit());
+    assert.equal(own.wire.calls.get('checkRanges'), undefined);
+  });
+
+  for (const moves of [false, true])
+    test(`writing ${writes} fails if a lost range has changed on ${moves ? 'another' : 'the same'} store`, async () => {
+      const { stores, other, holder, settle, prepare, loseLock, intrude } = await open({ moves });
+      await prepare(writes);
+      await loseLock();
+      if (moves) await stores.moveLeader('c', 2);
+      await intrude();
+      await assert.rejects(
+        settle(() => holder.commit()),
+        { kind: 'aborted' },
+      );
+      assert.equal(await stores.read(other.storage, 'n'), 'old');
+    });
+
+  test(`writing ${writes} commits in two phases if the leader of the range has moved unnoticed`, async () => {
+    const { stores, own, other, holder, settle, prepare } = await open({ moves: true });
+    await prepare(writes);
+    await stores.moveLeader('c', 2);
+    await settle(() => holder.commit());
+    assert.ok(own.wire.calls.has('checkRanges'));
+    assert.equal(await stores.read(other.storage, 'n'), 'new');
+  });
+
+  test(`writing ${writes} stays committed if the range changes before a prewrite is repeated`, async () => {
+    const { stores, own, other, holder, settle, prepare, loseLock, intrude } = await open();
+    await prepare(writes);
+    own.wire.trouble.replyLoss = 1;
+    const committed = holder.commit();
+    await stores.world.run(200);
+    own.wire.trouble.replyLoss = 0;
+    await loseLock();
+    await intrude();
+    const { commitTs } = await settle(() => committed);
+    assert.equal(await settle(() => other.storage.snapshot(commitTs).get(key('d'))), undefined);
+    assert.equal(await stores.read(other.storage, 'n'), 'new');
+  });
+}
+
+test('another client completes an async commit whose prewrites have all validated the range', async () => {
+  const { stores, own, other, holder, settle, prepare } = await open();
+  await prepare(['n', 'x']);
+  dieAfterPrewrites(own);
+  await settle(() => holder.commit());
+  await stores.world.run(25_000);
+  assert.equal(await stores.read(other.storage, 'x'), 'new');
+});
+
+test('another client rolls an async commit back if the range has changed between its prewrites', async () => {
+  const { stores, own, other, holder, settle, prepare, loseLock, intrude } = await open();
+  await prepare(['n', 'x']);
+  own.wire.beforeCall = (_, storeId) => {
+    if (own.wire.calls.get('prewrite') !== 1) throw new StoreUnreachableError(storeId, 'the request is lost', false);
+  };
+  const failed = assert.rejects(async () => holder.commit());
+  await stores.world.run(100);
+  await loseLock();
+  await intrude();
+  dieAfterPrewrites(own);
+  await stores.world.run(25_000);
+  assert.equal(await stores.read(other.storage, 'n'), 'old');
+  own.wire.beforeCall = undefined;
+  await settle(() => failed);
+});
+
+for (const change of ['split', 'transfer'])
+  test(`a watch keeps writers out, and vouches for nothing after a ${change}`, async () => {
+    const { stores, holder, settle, regionAt, intrude } = await open({ moves: change === 'transfer' });
+    const watch = regionAt('c').watchRanges(holder.startTs, [{ range: RANGE, sinceTs: holder.startTs }]);
+    await settle(() => watch.searched);
+    await assert.rejects(intrude());
+    assert.ok(watch.isUnchanged());
+    await (change === 'split' ? stores.split('d') : stores.moveLeader('c', 2));
+    assert.ok(!watch.isUnchanged());
+  });
+
+test('a range is released although a split has moved it away from the committed keys', async () => {
+  const { stores, holder, settle, prepare, intrude } = await open();
+  await prepare(['a', 'x']);
+  await stores.split('b');
+  await settle(() => holder.commit());
+  await stores.world.run(500);
+  await intrude();
+});
+
+test('without the feature, ranges are locked and checked with requests of their own', async () => {
+  const { own, holder, settle, prepare } = await open({ version: VERSION - 1 });
+  assert.equal(holder.ranges?.lockingScan(RANGE, 'shared'), undefined);
+  await prepare(['n']);
+  await settle(() => holder.commit());
+  assert.deepEqual([own.wire.calls.get('checkRanges'), own.wire.calls.get('commit')], [1, 1]);
+});
+
+test('a scan does not count a range as locked that has changed since its timestamp', async () => {
+  const { holder, settle, intrude } = await open();
+  await intrude();
+  await settle(() => scanAndLock(holder));
+  assert.ok(((await settle(() => lockRange(holder))) ?? 0n) > holder.startTs);
+});
+
+test('a scan that reaches its limit locks nothing', async () => {
+  const { holder, settle, intrude } = await open();
+  await settle(() => scanAndLock(holder, 1));
+  await intrude();
+});
+
+test('a rollback releases the locks of a scan whose reply was lost', async () => {
+  const { own, holder, settle, intrude } = await open();
+  own.wire.trouble.replyLoss = 1;
+  await settle(() => scanAndLock(holder));
+  own.wire.trouble.replyLoss = 0;
+  await assert.rejects(intrude());
+  await settle(() => holder.rollback());
+  await intrude();
+});
+
+for (const writes of [true, false])
+  test(`a ${writes ? 'writer' : 'reader'} that has used the remembered value of a lost lock cannot commit`, async () => {
+    const { stores, other, holder, settle, regionAt } = await open();
+    const { startTs } = holder;
+    const lock = () => holder.lockKeys([key('n')], { forUpdateTs: startTs, waitTimeoutMs: 0, returnValues: true });
+    await settle(lock);
+    await settle(() => regionAt('n').pessimisticRollback({ keys: [key('n')], startTs, forUpdateTs: startTs }));
+    await stores.write(other.storage, { n: 'changed' });
+    await settle(lock);
+    if (writes) holder.put(key('n'), bytes('new'));
+    await assert.rejects(
+      settle(() => holder.commit()),
+      { kind: 'aborted' },
+    );
+  });
+
+/** The holder writes one key, and knows that another store leads its range. */
+async function openApart() {
+  const opened = await open({ moves: true });
+  const { stores, own, holder, prepare } = opened;
+  await stores.moveLeader('c', 2);
+  for (const name of ['c', 'n']) (await stores.leaderAt(name)).transferLeader = () => Promise.resolve();
+  await prepare(['n']);
+  /** Commits, and runs `meanwhile` after the validation and before the prewrite. */
+  const commitAround = async (meanwhile: () => Promise<unknown>) => {
+    const call = own.wire.call.bind(own.wire);
+    let resume = (): void => undefined;
+    const gate = new Promise<void>((resolve) => (resume = resolve));
+    own.wire.call = (...args) => (args[2] === 'prewrite' ? gate.then(() => call(...args)) : call(...args));
+    const committed = holder.commit();
+    await stores.world.run(30);
+    assert.deepEqual([...own.wire.calls.keys()], ['reserveCommit', 'checkRanges']);
+    await meanwhile();
+    resume();
+    return opened.settle(() => committed);
+  };
+  const { startTs } = holder;
+  const release = { startTs, commitTs: startTs, range: RANGE, expires: false };
+  const loseLock = () =>
+    opened.settle(() =>
+      stores
+        .host(2 as StoreId)
+        .floor(RANGE.start)
+        ?.releaseRanges(release),
+    );
+  return { ...opened, commitAround, loseLock };
+}
+
+test('a later reader waits for a reserved commit and sees it, and the resolved timestamp stays below it', async () => {
+  const { stores, own, other, settle, regionAt, commitAround } = await openApart();
+  let read: unknown;
+  let resolvedTs = 0n;
+  const { commitTs } = await commitAround(async () => {
+    const ts = await stores.now(other.storage);
+    read = other.storage.snapshot(ts).get(key('n'));
+    resolvedTs = regionAt('n').resolvedTs(ts);
+    await stores.world.run(30);
+  });
+  assert.equal(text((await settle(() => read)) as Uint8Array), 'new');
+  assert.ok(resolvedTs < commitTs);
+  assert.equal(own.wire.calls.get('commit'), undefined);
+});
+
+for (const loss of ['expiry', 'reload', 'split'])
+  test(`after the ${loss} of a reservation, the commit is above the reads that have missed it`, async () => {
+    const { stores, other, settle, regionAt, commitAround } = await openApart();
+    let readTs = 0n as Ts;
+    const { commitTs } = await commitAround(async () => {
+      if (loss === 'reload') regionAt('n').reload();
+      if (loss === 'split') await stores.split('o');
+      readTs = await stores.now(other.storage);
+      assert.equal(text(await settle(() => other.storage.snapshot(readTs).get(key('n')))), 'old');
+    });
+    assert.ok(commitTs > readTs);
+  });
+
+test('a reserved commit is below a change of its lost range that follows the validation', async () => {
+  const { other, settle, commitAround, loseLock, intrude } = await openApart();
+  const { commitTs } = await commitAround(() => loseLock().then(intrude));
+  assert.equal(await settle(() => other.storage.snapshot(commitTs).get(key('d'))), undefined);
+});
+
+test('a failed validation releases the reservation and the locks at once', async () => {
+  const { holder, settle, regionAt, loseLock, intrude } = await openApart();
+  await loseLock().then(intrude);
+  await assert.rejects(
+    settle(() => holder.commit()),
+    { kind: 'aborted' },
+  );
+  assert.equal(regionAt('n').lockCount, 0);
+});
