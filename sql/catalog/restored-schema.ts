@@ -20,6 +20,7 @@ import type { Catalog, SchemaEdit } from './catalog.ts';
 import { parseCounter } from './id-allocator.ts';
 import { decodeDatabase, decodeTable } from './meta-json.ts';
 import {
+  accountsVersionKey,
   databasesRange,
   definitionOf,
   endedJobs,
@@ -40,7 +41,6 @@ const PAGE = 256;
 const META = 'm';
 /** The prefix of metadata outside the schema: accounts, variables, and coordination between processes. */
 const SERVICE = 'mshoal:';
-const ACCOUNTS_VERSION: Key = keyOf('mshoal:accounts-version');
 /** The only keys under that prefix that are restored. */
 const KEPT_SERVICE = ['mshoal:account:', 'mshoal:binding:', 'mshoal:resource:records', 'mshoal:variable:'] as const;
 /** The schema history is not restored, because the new cluster starts its own. The recycle bin refers to that history. */
@@ -174,7 +174,7 @@ async function putAll(schema: SchemaEdit, pairs: readonly KvPair[], keepsSpatial
       if (home !== undefined) schema.putProgram(home, program);
     } else transaction.put(key, value);
   }
-  transaction.put(ACCOUNTS_VERSION, Buffer.from(String(transaction.startTs)));
+  transaction.put(accountsVersionKey, Buffer.from(String(transaction.startTs)));
 }
 
 /** Deletes a range. Without this, the new cluster's own root account would be added to the restored accounts. */

@@ -9,7 +9,7 @@ import { type Key, type KeyRange, keyOf, keyToBytes, prefixRange, type Ts } from
 import type { Reader } from '../../tikv-lite/index.ts';
 import { decodeQuestion, QUESTION_PREFIX, type Question } from './gateway-rpc.ts';
 import { parseCounter } from './id-allocator.ts';
-import { schemaVersionKey } from './meta-keys.ts';
+import { accountsVersionKey, schemaVersionKey } from './meta-keys.ts';
 
 const GATEWAY_PREFIX = 'mshoal:gateway:g:';
 const CLAIM_PREFIX = 'mshoal:gateway:t:';
@@ -35,6 +35,8 @@ export interface GatewayRecord {
   readonly leaseUntil: Ts;
   /** The schema version that all its new statements are planned with. */
   readonly schemaVersion: number;
+  /** The version of the accounts that its logins require. Absent if each of its logins asks a store. */
+  readonly accountsVersion?: string | undefined;
   /** The claims and locks that it has acknowledged: it blocks conflicting local writers and has none left. */
   readonly acknowledged: readonly string[];
   /** The newest feature version that it supports. It is stored as `ways`, which the first gateways left out. */
@@ -70,6 +72,7 @@ export interface ClaimRecord {
 export interface SchemaRecords {
   /** The latest schema version. */
   readonly schemaVersion: number;
+  readonly accountsVersion: string;
   readonly gateways: ReadonlyMap<string, GatewayRecord>;
   readonly claims: readonly ClaimRecord[];
   readonly questions: readonly Question[];
@@ -111,7 +114,10 @@ export async function readSchemaRecords(reader: Reader): Promise<SchemaRecords> 
   const questions: Question[] = [];
   const scanner = reader.scan(RECORDS, {});
   try {
-    const [version, first] = await Promise.all([reader.get(schemaVersionKey), scanner.next(PAGE)]);
+    const [versions, first] = await Promise.all([
+      reader.batchGet([schemaVersionKey, accountsVersionKey]),
+      scanner.next(PAGE),
+    ]);
     for (let page = first; page.length > 0; page = await scanner.next(PAGE)) {
       for (const { key, value } of page) {
         const name = keyToBytes(key).toString('latin1');
@@ -122,7 +128,9 @@ export async function readSchemaRecords(reader: Reader): Promise<SchemaRecords> 
         } else claims.push(JSON.parse(Buffer.from(value).toString()) as ClaimRecord);
       }
     }
-    return { schemaVersion: Number(parseCounter(version)), gateways, claims, questions };
+    const schemaVersion = Number(parseCounter(versions.get(schemaVersionKey)));
+    const accountsVersion = Buffer.from(versions.get(accountsVersionKey) ?? []).toString('latin1');
+    return { schemaVersion, accountsVersion, gateways, claims, questions };
   } finally {
     scanner.close();
   }

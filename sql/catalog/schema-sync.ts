@@ -90,6 +90,8 @@ const RENEWAL_WAIT_MS = 20_000;
 const RENEWAL_RETRY_MS = 100;
 /** How long a schema change keeps waiting while the gateway records cannot be read. */
 const UNSEEN_LIMIT_MS = 60_000;
+/** Logins do not rely on the last part of a lease, because PD's time jumps ahead when its leader changes. */
+const LOGIN_MARGIN_MS = 4000;
 
 export interface SchemaSyncHost {
   readonly metadataLocks: MetadataLocks;
@@ -139,6 +141,9 @@ export class SchemaSync implements SchemaLease, SharedLocks {
   readonly #foreignLocks = new RemoteLocks();
   /** This gateway's record as last written. */
   #told: GatewayRecord | undefined;
+  /** The versions at the last poll. That of the accounts stays undefined if logins do not rely on the lease. */
+  #accountsVersion: string | undefined;
+  #polledSchemaVersion: number | undefined;
   #turn: Promise<void> = Promise.resolve();
   readonly #looks: PeriodicTask;
   readonly #glances: PeriodicTask;
@@ -166,6 +171,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     this.#storage = storage;
     this.#address = address;
     this.#hasClients = hasClients;
+    if (hasClients && storage.isTikv !== true) this.#accountsVersion = '';
     this.gatewayId = Buffer.from(env.random.bytes(8)).toString('hex');
     this.mail = new GatewayRpc(env, storage, this.gatewayId);
     this.#registration = this.#lostRegistration();
@@ -372,6 +378,22 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     return this.#untilOthers(({ schemaVersion }) => schemaVersion >= version, Number.POSITIVE_INFINITY);
   }
 
+  /** See `AccountsLease`. A restore replaces the accounts as a part of a schema change. */
+  leasedAccountsVersion(): string | undefined {
+    const { isLost, runsUntilMs } = this.#registration;
+    if (isLost || this.#env.clock.monotonicMs() > runsUntilMs - LOGIN_MARGIN_MS) return undefined;
+    const isPolled = this.#polledSchemaVersion === this.#requireHost().version();
+    return isPolled && this.features.has('leased-accounts') ? this.#accountsVersion : undefined;
+  }
+
+  async accountsPublished(): Promise<void> {
+    this.#storage.notices?.publish('schema');
+    await this.#look().catch(recoverWith(() => (this.#polledSchemaVersion = undefined)));
+    const knows = ({ accountsVersion }: GatewayRecord, newest: SchemaRecords): boolean =>
+      accountsVersion === undefined || accountsVersion === newest.accountsVersion;
+    await this.#untilOthers(knows, Number.POSITIVE_INFINITY);
+  }
+
   /** Deregisters this gateway. */
   async close(): Promise<void> {
     this.#isClosed = true;
@@ -516,6 +538,8 @@ export class SchemaSync implements SchemaLease, SharedLocks {
   /** Loads a newer schema if there is one, then locks newly claimed tables and unlocks those no longer claimed. */
   async #follow(records: SchemaRecords): Promise<void> {
     const host = this.#requireHost();
+    if (this.#accountsVersion !== undefined) this.#accountsVersion = records.accountsVersion;
+    this.#polledSchemaVersion = records.schemaVersion;
     this.#storage.notices?.setAllWritersPublish(this.features.has('change-notices'));
     if (records.schemaVersion !== host.version() || records.claims.length > 0) this.#beAlert();
     if (records.schemaVersion !== host.version()) await host.reload();
@@ -564,7 +588,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
   #hasNews(): boolean {
     const told = this.#told;
     if (told === undefined || told.schemaVersion !== this.#requireHost().version()) return true;
-    if ((told.locks ?? NO_LOCKS) !== this.#locks) return true;
+    if ((told.locks ?? NO_LOCKS) !== this.#locks || told.accountsVersion !== this.#accountsVersion) return true;
     if (JSON.stringify(told.olderWrites) !== JSON.stringify(this.#requireHost().metadataLocks.olderWrites()))
       return true;
     return told.acknowledged.join() !== this.#acknowledged().join();
@@ -579,6 +603,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
       registeredTs,
       leaseUntil: composeTs(physicalMsOf(nowTs) + SCHEMA_LEASE_MS, 0),
       schemaVersion: this.#requireHost().version(),
+      accountsVersion: this.#accountsVersion,
       acknowledged: this.#acknowledged(),
       featureVersion: NEWEST_FEATURE_VERSION,
       holdsUpgrade: this.holdsUpgrade ? true : undefined,
@@ -615,7 +640,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
    * have committed already and must not be reported as failed, so only a long outage ends the wait.
    */
   async #untilOthers(
-    isReady: (gateway: GatewayRecord) => boolean,
+    isReady: (gateway: GatewayRecord, records: SchemaRecords) => boolean,
     deadlineMs: number,
     keepWaiting?: () => ValueOrPromise<void>,
   ): Promise<void> {
@@ -636,12 +661,12 @@ export class SchemaSync implements SchemaLease, SharedLocks {
   }
 
   /** Evicts gateways with expired leases before it reports that the rest are ready. */
-  async #areOthersReady(isReady: (gateway: GatewayRecord) => boolean): Promise<boolean> {
+  async #areOthersReady(isReady: (gateway: GatewayRecord, records: SchemaRecords) => boolean): Promise<boolean> {
     for (;;) {
       const { ts, records } = await this.#records();
       await this.#removeExpired(ts, records);
       const others = [...records.gateways.values()].filter(({ gatewayId }) => gatewayId !== this.gatewayId);
-      if (!others.every((gateway) => gateway.leaseUntil < ts || isReady(gateway))) return false;
+      if (!others.every((gateway) => gateway.leaseUntil < ts || isReady(gateway, records))) return false;
       if (others.every((gateway) => gateway.leaseUntil >= ts)) return true;
     }
   }

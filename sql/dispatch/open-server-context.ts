@@ -155,7 +155,7 @@ export async function openServerContext(
   });
   resources.limitStatements(globals.number('innodb_thread_concurrency'));
   const logs = new ServerLogs({ env, globals, status, version, directory });
-  const accounts = await AccountStore.open(storage);
+  const accounts = await AccountStore.open(storage, sync);
   const deadlocks = new DeadlockLog({
     env,
     processes,

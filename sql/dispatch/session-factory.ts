@@ -59,7 +59,7 @@ export class SqlSessionFactory implements SessionFactory {
   }
 
   async findAccount(user: string, host: string): Promise<AccountCredentials | undefined> {
-    await this.refreshAccounts();
+    if (!this.#server.accounts.areCurrent) await this.refreshAccounts();
     return this.loaded.findAccount(user, host);
   }
 
@@ -86,7 +86,7 @@ export class SqlSessionFactory implements SessionFactory {
 
   async open(identity: ConnectionIdentity, control: ConnectionControl): Promise<ClientSession> {
     const { accounts, activities, sharedPlanner, processes, status } = this.#server;
-    await this.refreshAccounts();
+    if (!this.#server.accounts.areCurrent) await this.refreshAccounts();
     const account = this.loaded.match(identity.user, identity.host);
     if (account === undefined) throw sqlErrors.accessDenied(identity.user, identity.host, true);
     const access = new AccountAccess(accounts, account, identity.host, this.#roleSettings);

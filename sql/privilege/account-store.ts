@@ -5,6 +5,7 @@
 
 import { type Key, keyOf, keyToBytes, prefixRange, type ValueOrPromise } from '../../base/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
+import { accountsVersionKey } from '../catalog/meta-keys.ts';
 import type { TransactionWriter } from '../catalog/metadata-transaction.ts';
 import { changeKeys } from '../catalog/metadata-transaction.ts';
 import { hostMatches, hostRank } from './host-pattern.ts';
@@ -114,7 +115,6 @@ export interface RoleGrant {
 }
 
 const PREFIX = 'mshoal:account:';
-const VERSION_KEY = keyOf('mshoal:accounts-version');
 const MAX_ACCOUNTS = 1_000_000;
 
 export function accountName(user: string, host: string): string {
@@ -159,7 +159,16 @@ export function newAccount(user: string, host: string): Account {
 /** The account of a new server: root, from this machine only, without a password. */
 const ROOT: Account = { ...newAccount('root', 'localhost'), grants: [EVERYTHING] };
 
+/** The lease under which a gateway of a cluster knows that its accounts are current. */
+export interface AccountsLease {
+  /** Returns a version that includes every completed change, or undefined if only a store can tell. */
+  leasedAccountsVersion(): string | undefined;
+  /** Resolves when every gateway knows of the changes that are committed, or has lost its lease. */
+  accountsPublished(): Promise<void>;
+}
+
 export class AccountStore {
+  #lease: AccountsLease | undefined;
   readonly #storage: Storage;
   #accounts = new Map<string, Account>();
   /** Most specific host first, as MySQL sorts its user table. */
@@ -172,17 +181,18 @@ export class AccountStore {
   }
 
   /** Loads the accounts, and creates root in a new store. */
-  static async open(storage: Storage): Promise<AccountStore> {
+  static async open(storage: Storage, lease?: AccountsLease): Promise<AccountStore> {
     const store = new AccountStore(storage);
     await store.reload();
     if (store.#accounts.size === 0) await store.change([[accountName('root', 'localhost'), ROOT]]);
+    store.#lease = lease;
     return store;
   }
 
   /** Reloads all accounts, as for FLUSH PRIVILEGES. */
   async reload(): Promise<void> {
     const reader = this.#storage.snapshot(await this.#storage.currentTs());
-    const version = await reader.get(VERSION_KEY);
+    const version = await reader.get(accountsVersionKey);
     const accounts = new Map<string, Account>();
     const scanner = reader.scan(prefixRange(keyOf(PREFIX)), {});
     for (;;) {
@@ -260,9 +270,14 @@ export class AccountStore {
     return matching(user) ?? (user === '' ? undefined : matching(''));
   }
 
+  /** Whether the loaded accounts are known, without a request, to include every completed change. */
+  get areCurrent(): boolean {
+    return this.#lease?.leasedAccountsVersion() === this.#version;
+  }
+
   /** Reads the accounts again if another server changed them. */
   async refresh(): Promise<void> {
-    const version: ValueOrPromise<Uint8Array | undefined> = this.#storage.getLatest(VERSION_KEY);
+    const version: ValueOrPromise<Uint8Array | undefined> = this.#storage.getLatest(accountsVersionKey);
     const bytes = await version;
     const text = bytes === undefined ? '' : Buffer.from(bytes).toString('latin1');
     if (text !== this.#version) await this.reload();
@@ -281,7 +296,11 @@ export class AccountStore {
       key: keyFor(name),
       value: account === undefined ? undefined : Buffer.from(JSON.stringify(account), 'utf8'),
     }));
-    await changeKeys(this.#storage, [...records, { key: VERSION_KEY, value: Buffer.from(version, 'latin1') }], tell);
+    await changeKeys(
+      this.#storage,
+      [...records, { key: accountsVersionKey, value: Buffer.from(version, 'latin1') }],
+      tell,
+    );
     this.#storage.notices?.publish('settings');
     const accounts = new Map(this.#accounts);
     for (const [name, account] of changes) {
@@ -290,6 +309,7 @@ export class AccountStore {
     }
     this.#version = version;
     this.#index(accounts);
+    await this.#lease?.accountsPublished();
   }
 }
 

@@ -58,7 +58,12 @@ test('without a quorum, everything names the region and the stores', async () =>
   const lost = cluster.stores.slice(0, 2);
   await Promise.all(lost.map((store) => store.end('SIGKILL')));
   const message = /region \d+ on stores \d+, \d+ and \d+: stores \d+ and \d+ cannot be reached/;
-  const refusal = assert.rejects(createConnection(gateway.url), { errno: 1030, message });
+  // Logins succeed for as long as the gateway's lease covers them.
+  const keepLoggingIn = async (): Promise<void> => {
+    for (const endMs = Date.now() + 10_000; Date.now() < endMs; await delay(200))
+      (await createConnection(gateway.url)).destroy();
+  };
+  const refusal = assert.rejects(keepLoggingIn(), { errno: 1030, message });
 
   const { state, problems, problemDetails, members } = await statusWith('quorum-lost');
   assert.equal(state, 'unavailable');

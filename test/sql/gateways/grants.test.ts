@@ -38,3 +38,45 @@ test('grants made on two gateways add up', async () => {
   assert.equal((await left.query('SHOW GRANTS FOR app@localhost')).length, 4);
   await close();
 });
+
+async function withAccount() {
+  const gateways = await openTwoGateways();
+  const root = gateways.a.session();
+  for (const sql of ['CREATE DATABASE d', 'CREATE TABLE d.t (a INT)', 'CREATE USER app', 'GRANT SELECT ON d.* TO app'])
+    await root.query(sql);
+  await gateways.world.run(5000);
+  return { ...gateways, root };
+}
+
+test('a login on an idle gateway reads nothing from the stores', async (t) => {
+  const { world, b, close } = await withAccount();
+  const refresh = t.mock.method(b.layer.sessions, 'refreshAccounts');
+  for (let second = 0; second < 12; second++) {
+    await world.run(1000);
+    assert.ok(await world.settle(b.layer.sessions.findAccount('app', 'localhost')));
+    await (await b.login('app')).close();
+  }
+  assert.equal(refresh.mock.callCount(), 0);
+  await close();
+});
+
+test('the next login on another gateway sees a revoked privilege, a new password and a dropped user', async () => {
+  const { world, b, root, close } = await withAccount();
+  await root.query('REVOKE SELECT ON d.* FROM app');
+  await assert.rejects((await b.login('app')).query('SELECT * FROM d.t'), isDenied);
+  await root.query("ALTER USER app IDENTIFIED WITH mysql_native_password BY 'new'");
+  assert.ok((await world.settle(b.layer.sessions.findAccount('app', 'localhost')))?.authenticationString.length);
+  await root.query('DROP USER app');
+  await assert.rejects(b.login('app'), { errno: 1045 });
+  await close();
+});
+
+test('a gateway that is cut off does not admit a user whose DROP USER has returned', async () => {
+  const { b, root, close } = await withAccount();
+  b.storage.hold();
+  await root.query('DROP USER app');
+  await assert.rejects(b.login('app'), { errno: 1030 });
+  b.storage.release();
+  await assert.rejects(b.login('app'), { errno: 1045 });
+  await close();
+});
