@@ -188,7 +188,8 @@ export class Membership {
   async #openPd(beginning: PdPlace['beginning']): Promise<ReplicatedPd> {
     const { name, address } = this.#self;
     try {
-      this.#pd = await openPdPart(this.#server, { name, directory: this.#directory, beginning }, this.#ofPd);
+      const place = { name, directory: this.#directory, beginning, isOnNode: true };
+      this.#pd = await openPdPart(this.#server, place, this.#ofPd);
     } catch (error) {
       await this.#ofPd.close();
       throw error;

@@ -42,7 +42,7 @@ const ALL_REGIONS = 100_000;
 const START_LIMIT_MS = 10_000;
 const START_POLL_MS = 5;
 
-export type PdPlace = Pick<ReplicatedPdOptions, 'name' | 'directory' | 'beginning'>;
+export type PdPlace = Pick<ReplicatedPdOptions, 'name' | 'directory' | 'beginning' | 'isOnNode'>;
 
 export interface PdPart {
   readonly member: ReplicatedPd;
@@ -181,7 +181,7 @@ function beginningOf(
 export async function openPdPart(server: RoleServer, place: PdPlace, opened: Opened): Promise<PdPart> {
   const { env, config, log } = server.process;
   const { links, reachedAt } = server;
-  const { name, directory, beginning } = place;
+  const { directory, beginning } = place;
   opened.add(await lockDirectory(env.disk, directory), (lock) => lock.release());
   // Taking the kernel lock writes files, so a damaged directory is refused before that.
   await verifyMemberDirectory(env.disk, directory, beginning);
@@ -190,7 +190,7 @@ export async function openPdPart(server: RoleServer, place: PdPlace, opened: Ope
   const connect: ReplicatedPdOptions['connect'] = (addressOf) =>
     opened.add(new GrpcMemberTransport({ ...links, address: reachedAt, addressOf, clusterId }), (it) => it.close());
   const member = opened.add(
-    await ReplicatedPd.open({ env, directory, name, beginning, connect, logger: log, schedule: scheduleOf(config) }),
+    await ReplicatedPd.open({ ...place, env, connect, logger: log, schedule: scheduleOf(config) }),
     (it) => it.close(),
   );
   server.cluster ??= member;

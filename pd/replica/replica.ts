@@ -62,6 +62,8 @@ export interface ReplicaOptions {
   readonly journal: Journal;
   readonly rounds: readonly Round[];
   readonly transport: MemberTransport;
+  /** SQL can delay a heartbeat on a node, so an idle leader there renews its lease as often as a busy one. */
+  readonly isOnNode?: boolean | undefined;
   readonly logger?: Logger | undefined;
 }
 
@@ -342,7 +344,7 @@ export class Replica {
       else this.#node.tick();
     }
     this.#askAgain();
-    const isIdle = this.#requests < BUSY_REQUESTS_PER_TICK * this.#timerTicks;
+    const isIdle = this.#options.isOnNode !== true && this.#requests < BUSY_REQUESTS_PER_TICK * this.#timerTicks;
     this.#requests = 0;
     const isSteady = this.leads && this.#waiters.size === 0;
     this.#tickAfter(isSteady ? (isIdle ? IDLE_HEARTBEAT_TICKS : HEARTBEAT_TICKS) : 1);

@@ -53,6 +53,8 @@ export interface ReplicatedPdOptions {
   readonly beginning: MemberInit;
   /** Creates the transport to the other members. `addressOf` resolves their addresses. */
   readonly connect: (addressOf: (memberId: number) => string | undefined) => MemberTransport;
+  /** See `ReplicaOptions.isOnNode`. */
+  readonly isOnNode?: boolean | undefined;
   readonly logger?: Logger | undefined;
   readonly schedule?: Partial<ScheduleConfig> | undefined;
 }
@@ -114,7 +116,7 @@ export class ReplicatedPd {
 
   /** Rejects with ConfigError, DiskError, or an error thrown by a callback of `beginning`. */
   static async open(options: ReplicatedPdOptions): Promise<ReplicatedPd> {
-    const { env, directory, name, beginning, connect, logger } = options;
+    const { env, directory, name, beginning, connect, isOnNode, logger } = options;
     const { clock, timers, random, disk } = env;
     await disk.makeDirectory(directory);
     const { self, journal, rounds } = await openMember(disk, directory, name, beginning);
@@ -124,7 +126,7 @@ export class ReplicatedPd {
       (id) => membersInMap(replica?.map ?? new Map()).find((one) => one.memberId === id)?.address ?? heardAt.get(id),
     );
     const { memberId } = self;
-    replica = await Replica.start({ clock, timers, random, memberId, journal, rounds, transport, logger });
+    replica = await Replica.start({ clock, timers, random, memberId, journal, rounds, transport, isOnNode, logger });
     return new ReplicatedPd(options, self, replica, heardAt);
   }
 

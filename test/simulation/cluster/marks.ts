@@ -111,6 +111,7 @@ export class ClusterMarks {
   own(own: OwnStore): OwnStore {
     return {
       storeId: own.storeId,
+      activity: own.activity,
       call: (context, method, args) => {
         this.called(method, args);
         const reply = own.call(context, method, args);

@@ -71,8 +71,8 @@ export interface PdProcessesOptions {
   /** Checks the order of all timestamps, across restarts. */
   readonly order: TimestampOrder;
   readonly count: number;
-  /** The machines of a group have this name and a number. The default is `pd`. */
-  readonly prefix?: string | undefined;
+  /** The machines of a group are nodes. */
+  readonly hasNodes?: boolean | undefined;
   /** Applies only to a replicated PD group. */
   readonly components?: Partial<DriverComponents> | undefined;
   traced(text: string): void;
@@ -86,14 +86,14 @@ export class PdProcesses {
   #clusterId: bigint | undefined;
   readonly #connections = new WeakMap<PlacementDriver, Map<RemotePd, LocalPdClient>>();
 
-  constructor({ world, fabric, order, count, prefix = 'pd', components, traced }: PdProcessesOptions) {
+  constructor({ world, fabric, order, count, hasNodes = false, components, traced }: PdProcessesOptions) {
     this.order = order;
     const schedule = (): Schedule => this.schedule;
     if (count === 1) {
       this.machines = [new LoneDriver(new Host(world, 'pd'), schedule)];
       return;
     }
-    const names = Array.from({ length: count }, (_, i) => `${prefix}${i + 1}`);
+    const names = Array.from({ length: count }, (_, i) => `${hasNodes ? 'node' : 'pd'}${i + 1}`);
     const group = names.map((name) => `${name}=${name}:2379`).join(',');
     const machines: readonly DriverProcess[] = names.map(
       (name) =>
@@ -102,6 +102,7 @@ export class PdProcesses {
           fabric,
           components: { ...SOUND_DRIVER, ...components },
           group,
+          isOnNode: hasNodes,
           schedule,
           processAt: (address) => machines.find((one) => one.address === address),
           join: () => Promise.reject(new Error(`${name} is a member from the start`)),

@@ -92,7 +92,7 @@ export class ClusterWorld {
     const { world, fabric } = this;
     const order = new TimestampOrder((error) => this.fail(error));
     const traced = (text: string): void => this.trace.digest(text);
-    this.pd = new PdProcesses({ world, fabric, order, count, prefix: hasNodes ? 'node' : 'pd', components, traced });
+    this.pd = new PdProcesses({ world, fabric, order, count, hasNodes, components, traced });
     if (count > 1 && !hasNodes) this.pd.schedule = options.schedule;
     const hostOf = (i: number): Host =>
       hasNodes ? (this.pd.machines[i]?.host ?? new Host(world, `node${i + 1}`)) : new Host(world, `store-${i + 1}`);

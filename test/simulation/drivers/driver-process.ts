@@ -27,6 +27,7 @@ export interface DriverProcessOptions {
   readonly components: DriverComponents;
   /** `--initial-cluster`; a member that is not in it joins. */
   readonly group: string;
+  readonly isOnNode?: boolean | undefined;
   /** The scheduling configuration for the next start. */
   readonly schedule?: () => ReplicatedPdOptions['schedule'];
   /** Where a machine is, by its address. */
@@ -84,6 +85,7 @@ export class DriverProcess {
       env,
       directory: DIRECTORY,
       name,
+      isOnNode: this.#options.isOnNode,
       schedule: schedule?.(),
       beginning: isFirst ? { kind: 'group', members } : { kind: 'join', join: () => join(this) },
       connect: (addressOf) => ({

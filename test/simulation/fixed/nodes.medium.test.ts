@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { clusterOf } from '../cluster/cluster-of.ts';
 import { planCluster } from '../cluster/faults.ts';
 import { runTransactions } from '../cluster/transactions-run.ts';
 
@@ -9,4 +10,20 @@ test('a fixed seed passes on nodes with local calls, and two runs of it are the 
   assert.equal(first.failure, undefined, first.tail.join('\n'));
   for (const mark of ['local reply at once', 'local reply later']) assert.ok(first.marks.has(mark), `no ${mark}`);
   assert.deepEqual(await run(), first);
+});
+
+test('an idle PD leader keeps its lease and its term when its node stalls for 600 ms', async () => {
+  const cluster = clusterOf(planCluster(4, 0), undefined, { hasNodes: true });
+  await cluster.start();
+  const leader = cluster.pd.leading!;
+  const { reign, host } = leader;
+  // The stalls begin at different times after a heartbeat.
+  for (let calmMs = 1050; calmMs < 1450; calmMs += 100) {
+    await cluster.run(calmMs);
+    host.machine.events.freeze();
+    await cluster.run(600);
+    assert.ok(leader.driver !== undefined, 'the lease has expired');
+    host.machine.events.thaw();
+  }
+  assert.equal(leader.reign, reign);
 });

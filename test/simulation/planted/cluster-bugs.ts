@@ -249,7 +249,7 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
   cluster(
     'local reads of a node without the lease',
     { own: localReadsWithoutLease },
-    { firstSeed: 3, hasNodes: true, kinds: ['pause'], thinkingMs: 200 },
+    { firstSeed: 7, hasNodes: true, kinds: ['pause'], thinkingMs: 200 },
   ),
   cluster('a change feed with gaps', { told: feedWithGaps() }, { firstSeed: 7, kinds: ['cut'] }),
   cluster('a change feed that repeats itself', { told: feedThatRepeats() }, { firstSeed: 7, kinds: ['cut'] }),
