@@ -182,6 +182,7 @@ export class LeaderFinder {
     const endMs = clock.monotonicMs() + timeoutMs;
     this.refresh();
     for (;;) {
+      if (this.#isClosed) throw new PdError('unavailable', 'the PD client is closed');
       if (this.isLost) throw new PdError('unavailable', 'PD has no leader');
       const link = this.#current;
       try {

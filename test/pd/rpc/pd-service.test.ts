@@ -118,6 +118,12 @@ test('who asks for a timestamp while the client is closed, or after, is refused'
   await new Promise(setImmediate);
 });
 
+test('a request on a closed client fails as unavailable', async (context) => {
+  const { client } = await serve(context);
+  await client.close();
+  await assert.rejects(client.getGcState(), { name: 'PdError', kind: 'unavailable' });
+});
+
 test('heartbeats are answered with instructions, and after a restart are asked for again', async (context) => {
   const { client, restart, driver } = await serve(context);
   await client.bootstrap(aStore(1), aRegion({ id: 2, peers: [aPeer(3, 1)] }));
