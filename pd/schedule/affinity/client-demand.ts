@@ -16,6 +16,8 @@ const DOMINANCE = 3;
 const STEADY_SECONDS = 10;
 /** Below this many requests per second, a node's share of the requests for one region is mostly chance. */
 const SIGNIFICANT_RATE = 5;
+/** The requests per second that the background tasks of a node may make while other nodes write. */
+const BACKGROUND_RATE = 20;
 
 export interface Claims {
   /** True if the node makes most requests of the whole cluster, and should therefore lead PD. */
@@ -44,7 +46,10 @@ export function claimsOf({ recent }: StoreActivities, storeId: StoreId): Claims 
   // Separate gateways send no reports. They made at least the requests that the nodes do not account for.
   const separate = rateOf([last, ...others], (report) => report.servedRequests - report.gatewayRequests);
   if (separate > rateOf([last], all)) return NO_CLAIMS;
-  const isMain = steadyRate(all) >= DOMINANCE * rateOf(others, all);
+  const elsewhere = rateOf(others, all);
+  // At most half counts as background, so that a light load on all nodes makes none of them dominant.
+  const background = Math.min(elsewhere / 2, BACKGROUND_RATE * others.length);
+  const isMain = steadyRate(all) >= DOMINANCE * (elsewhere - background);
   const regions = new Map<RegionId, number>();
   for (const regionId of last.demand.keys()) {
     const inRegion: Count = ({ demand }) => demand.get(regionId) ?? 0;

@@ -99,6 +99,12 @@ for (const [condition, [load, schedule]] of Object.entries(STILL)) {
   });
 }
 
+test('a light load attracts the leaders although the background tasks of the other nodes are busy', async () => {
+  const { cluster, run } = await start({ requests: (storeId, at) => (at === 0 ? 9 : Number(storeId === 2)) });
+  await run(22);
+  assert.equal(cluster.leadersOn(2), 30);
+});
+
 test('a short burst of requests moves no leader', async () => {
   const { cluster, load, run } = await start({});
   await run(7);
