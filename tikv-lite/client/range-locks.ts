@@ -14,6 +14,7 @@ import {
   reportIfBug,
   type Ts,
   type ValueOrPromise,
+  within,
 } from '../../base/index.ts';
 import { endOf, rangeContains } from '../kv/key-tree.ts';
 import { locksOfPage, type RangeLock, type RangeLockMode, type RangeRead } from '../mvcc/range-lock.ts';
@@ -37,6 +38,8 @@ const MAX_CARRIED_READS = 256;
 const MAX_BATCH_INTENTS = 1024;
 /** With this many repeated reads, all ranges are validated before the commit, so that the list can be emptied. */
 const MAX_REPEATED_READS = 4096;
+/** How long a rollback waits for a region that has not answered a scan, so that a killed statement ends promptly. */
+const DOUBTFUL_RELEASE_MS = 250;
 const NONE: readonly never[] = [];
 
 export interface RangeLocksParts {
@@ -59,6 +62,8 @@ export class RangeLocks {
   /** Committing its writes releases all that it holds, because that is only intents for those writes. */
   #endsWithWrites = true;
   #hasEnded = false;
+  /** The number of locking scans without a reply. Their regions may be unavailable. */
+  #unansweredScans = 0;
   /** The regions to which commit requests are on their way, and the end of those requests. */
   #commits: { readonly regions: readonly KeyRange[]; readonly finished: Promise<void> } | undefined;
   /** Only on TiKV. */
@@ -112,7 +117,9 @@ export class RangeLocks {
       if (this.#hasEnded) throw new TransactionError('aborted', 'the transaction has ended');
       this.#endsWithWrites = false;
       this.#noteAsked(region, { locks: [whole], intents: NONE, expires: true });
+      this.#unansweredScans++;
       const reply = await region.scanRanges({ ...request, lock: { startTs: start.startTs, mode } });
+      this.#unansweredScans--;
       const [page] = reply.pages;
       if (this.#hasEnded) void this.release(NO_TS);
       else if (reply.isLocked === true && page !== undefined)
@@ -337,7 +344,14 @@ export class RangeLocks {
       region.releaseRanges({ startTs: start.startTs, commitTs, range, expires });
     if (!expires && this.#releaseHere(release)) return undefined;
     const commits = this.#commits;
-    if (commits === undefined) return this.#inAskedRegions(release).catch(reportIfBug);
+    if (commits === undefined) {
+      const released = this.#inAskedRegions(release).catch(reportIfBug);
+      if (this.#unansweredScans === 0) return released;
+      return chain(
+        context.background.run(() => released),
+        () => within(context.timers, DOUBTFUL_RELEASE_MS, released),
+      );
+    }
     const isLeft = (range: KeyRange): boolean => commits.regions.some((region) => isWithin(range, region));
     // After a split, the commits may miss a part of their region.
     const missed = commits.finished.then(() => this.#inAskedRegions(release, isLeft));
