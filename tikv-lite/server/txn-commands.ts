@@ -42,7 +42,6 @@ import { pagesToProto, scanRangesFromProto } from './convert/scan-ranges.ts';
 import { txnStatusToProto } from './convert/txn-status.ts';
 import { lockPessimistically } from './pessimistic-lock-command.ts';
 import { scanForClient } from './scan-command.ts';
-import type { TxnOwners } from './txn-owners.ts';
 
 const LOCKS_PER_PAGE = 256;
 
@@ -51,12 +50,11 @@ export type TxnCommands = ReturnType<typeof txnCommands>;
 interface TxnCommandParts {
   readonly kv: KvService;
   readonly store: RegionsOfStore;
-  readonly owners: TxnOwners;
   readonly logger: Logger | undefined;
 }
 
 /** Returns the handlers, keyed by the case names of BatchCommands. */
-export function txnCommands({ kv, store, owners, logger }: TxnCommandParts) {
+export function txnCommands({ kv, store, logger }: TxnCommandParts) {
   const answering = answerer(logger);
   return {
     get: answering(kvrpcpb.GetResponse, async (request: kvrpcpb.GetRequest) => {
@@ -168,7 +166,6 @@ export function txnCommands({ kv, store, owners, logger }: TxnCommandParts) {
         forceSyncCommit: request.forceSyncCommit,
         resolvingPessimisticLock: request.resolvingPessimisticLock,
         verifyIsPrimary: request.verifyIsPrimary,
-        isAbandoned: owners.isAbandoned(request.lockTs as Ts),
       };
       const reply = await kv.handle(contextFromProto(request.context), 'checkTxnStatus', [command]);
       if (reply.kind === 'ok') return txnStatusToProto(reply.status);

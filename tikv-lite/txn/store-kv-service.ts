@@ -148,7 +148,7 @@ export class StoreKvService implements KvService, OwnStore {
       }
       case 'checkTxnStatus': {
         const [request] = args as RegionArguments<'checkTxnStatus'>;
-        return region.checkTxnStatus({ isAbandoned: this.#host.concurrency.isAbandoned(request.lockTs), ...request });
+        return region.checkTxnStatus({ ...request, isAbandoned: this.#host.concurrency.isAbandoned(request.lockTs) });
       }
       case 'prewrite':
       case 'flush': {
