@@ -9,8 +9,10 @@ import { NODE_FILE } from '../../tikv-lite/index.ts';
 import type { Config } from '../config.ts';
 import { nodeAddress } from './settings.ts';
 
+export const FORMAT = 1;
+
 const recordSchema = z.object({
-  format: z.literal(1),
+  format: z.literal(FORMAT),
   address: z.string(),
   /** Absent until the cluster has admitted the node. */
   clusterId: z.string().regex(/^\d+$/).optional(),
@@ -37,7 +39,7 @@ export interface StartPlan {
 export async function writeRecord(disk: Disk, directory: string, record: NodeRecord): Promise<void> {
   const path = `${directory}/${NODE_FILE}`;
   const { address, clusterId, peers } = record;
-  const bytes = Buffer.from(`${JSON.stringify({ format: 1, address, clusterId, peers })}\n`);
+  const bytes = Buffer.from(`${JSON.stringify({ format: FORMAT, address, clusterId, peers })}\n`);
   const before = await disk.readFile(path);
   if (before === undefined || !bytes.equals(before)) await disk.replaceFile(path, bytes);
 }

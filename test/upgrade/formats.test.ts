@@ -11,6 +11,7 @@ import {
 } from '../../backup/layout.ts';
 import { NEWEST_FEATURE_VERSION, version } from '../../base/index.ts';
 import { FORMAT as BINLOG_CHECKPOINT } from '../../binlog/files/checkpoint.ts';
+import { FORMAT as NODE_RECORD } from '../../cli/node/node-directory.ts';
 import { FORMAT as EMBEDDED_SNAPSHOT } from '../../embedded/snapshot.ts';
 import { SPATIAL_INDEX_FORMAT } from '../../engine/index.ts';
 import { FORMAT as PD_MEMBERS } from '../../pd/replica/open-member.ts';
@@ -53,6 +54,7 @@ const FORMATS = {
   'Plan bindings': PLAN_BINDINGS,
   'Order records on TiKV': ORDER_RECORD_FORMAT,
   'Replication channels': REPLICATION_CHANNELS,
+  'Node record': NODE_RECORD,
 };
 
 const root = join(import.meta.dirname, '..', '..', '..');

@@ -1,7 +1,7 @@
 /**
  * Lets a client choose the commit_ts of a one-phase commit, and validate ranges on other stores up to it beforehand. A
  * reservation latches and guards the keys as that commit would. Later reads of the keys wait, so the commit need not be
- * above them. If a reservation is lost or expires, the commit falls back to two phases. See `README.md`.
+ * above them. If a reservation is lost or expires, the commit falls back to two phases. See `range-validation.md`.
  */
 
 import { type Key, NO_TS, type TimerHandle, type Timers, type Ts } from '../../base/index.ts';

@@ -1,6 +1,6 @@
 /**
  * Validates the ranges of a transaction as a part of its prewrites, so that it can use one-phase or async commit. The
- * ranges may lie in any region that this store leads. `README.md` explains why that is safe.
+ * ranges may lie in any region that this store leads. `range-validation.md` explains why that is safe.
  */
 
 import type { Key, KeyRange, Ts, ValueOrPromise } from '../../base/index.ts';
