@@ -4,7 +4,16 @@
  * until a stage fails.
  */
 
-import { type Env, type Key, type Logger, MIN_KEY, memoryShares, Task, type TemporaryFiles, type Ts } from '../base/index.ts';
+import {
+  type Env,
+  type Key,
+  type Logger,
+  MIN_KEY,
+  memoryShares,
+  Task,
+  type TemporaryFiles,
+  type Ts,
+} from '../base/index.ts';
 import {
   type BinlogSettings,
   type BinlogStart,

@@ -202,7 +202,13 @@ export async function openNode(env: Env, given: Config, log: Logger, memory: Mem
       listeners: [...gateway.listeners, { role: 'node', address }],
       greeting: `${gateway.greeting}\nThis is a node of cluster ${pd.clusterId}. Add nodes with --join ${reachedAt}`,
       expelled: Promise.race([store.expelled, membership.removed]),
-      close: () => gateway.close().finally(() => opened.close()),
+      close: async () => {
+        try {
+          await gateway.close();
+        } finally {
+          await opened.close();
+        }
+      },
       closesWithinMs: (gateway.closesWithinMs ?? 0) + CLOSE_MS,
       abandonsRequests: true,
     };

@@ -1,7 +1,7 @@
 /** A read-only view of the cluster at one moment, which is the input of all checkers and schedulers. */
 
-import type { PeerId, RegionId, StoreId } from '../../base/index.ts';
-import type { HotRegions } from '../cluster/hot-regions.ts';
+import type { Key, KeyRange, PeerId, RegionId, StoreId } from '../../base/index.ts';
+import type { FlowKind, HotRegions } from '../cluster/hot-regions.ts';
 import type { RegionTree } from '../cluster/region-tree.ts';
 import type { StoreActivities } from '../cluster/store-activities.ts';
 import type { StoreHeartbeat } from '../protocol/messages.ts';
@@ -9,7 +9,6 @@ import type { StoreDescriptor } from '../protocol/meta.ts';
 import type { LeaderHomes } from './affinity/leader-homes.ts';
 import type { ScheduleConfig } from './config.ts';
 import type { RuleBook } from './rules/rule-book.ts';
-import type { SplitTrials } from './split-trials.ts';
 import { conditionOf } from './store-condition.ts';
 
 export interface StoreView {
@@ -23,6 +22,26 @@ export interface StoreView {
   readonly isReportedWithoutPd?: boolean | undefined;
 }
 
+/** A load-based split whose effect PD is measuring, or which did not help. */
+export interface SplitTrial {
+  readonly range: KeyRange;
+  readonly key: Key;
+  /** Throughput is measured in keys of this kind, because a split increases the number of requests by itself. */
+  readonly measure: FlowKind;
+  /** The keys per second that the halves have if the throughput stays the same. */
+  readonly baseline: number;
+  state: 'running' | 'undoing' | 'undone';
+  /** The end of a running trial, or else the time from which the range may be split again. */
+  untilMs: number;
+}
+
+export interface SplitTrialsView {
+  /** Returns a trial that overlaps the range. */
+  find(range: KeyRange): Readonly<SplitTrial> | undefined;
+  /** Returns whether the range may be split for load. */
+  admits(range: KeyRange): boolean;
+}
+
 export interface ClusterView {
   readonly config: ScheduleConfig;
   /** The monotonic time. */
@@ -34,7 +53,7 @@ export interface ClusterView {
   readonly hot?: HotRegions | undefined;
   readonly activities?: StoreActivities | undefined;
   readonly homes?: LeaderHomes | undefined;
-  readonly trials?: SplitTrials | undefined;
+  readonly trials?: SplitTrialsView | undefined;
   /** The store whose disk is so slow that its leaders are evicted. */
   readonly slowStore?: StoreId | undefined;
   /** The split time of recently split regions. */

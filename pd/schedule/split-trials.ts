@@ -3,12 +3,12 @@
  * throughput before and after it, merges the halves again if it did not help, and leaves that range alone for an hour.
  */
 
-import type { Key, KeyRange } from '../../base/index.ts';
-import { type FlowKind, type HotRegion, leaderWork } from '../cluster/hot-regions.ts';
+import type { KeyRange } from '../../base/index.ts';
+import { type HotRegion, leaderWork } from '../cluster/hot-regions.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { loadOfWrite } from '../protocol/load.ts';
 import { hasRuleBoundaryBetween, type MergePlan, obstacleToMerge, planMerge } from './checkers/merge-checker.ts';
-import type { ClusterView } from './cluster-view.ts';
+import type { ClusterView, SplitTrial, SplitTrialsView } from './cluster-view.ts';
 import type { OperatorPlan } from './operator.ts';
 import type { OperatorController } from './operator-controller.ts';
 import { isSaturated } from './saturation.ts';
@@ -34,22 +34,9 @@ export function splitPays(region: HotRegion): boolean {
   return leaderWork(region) / 2 > loadOfWrite(EXTRA_WRITES * region.spanningWrites * region.write.requests, 0, 0);
 }
 
-export interface SplitTrial {
-  readonly range: KeyRange;
-  readonly key: Key;
-  /** Throughput is measured in keys of this kind, because a split increases the number of requests by itself. */
-  readonly measure: FlowKind;
-  /** The keys per second that the halves have if the throughput stays the same. */
-  readonly baseline: number;
-  state: 'running' | 'undoing' | 'undone';
-  /** The end of a running trial, or else the time from which the range may be split again. */
-  untilMs: number;
-}
-
-export class SplitTrials {
+export class SplitTrials implements SplitTrialsView {
   readonly #trials = new Set<SplitTrial>();
 
-  /** Returns a trial that overlaps the range. */
   find({ start, end }: KeyRange): Readonly<SplitTrial> | undefined {
     return [...this.#trials].find(
       ({ range }) => (end === undefined || range.start < end) && (range.end === undefined || start < range.end),

@@ -1,7 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { cpuQuota } from '../../base/env/real/cpu-quota.ts';
-import { memoryShares, apportion, type Host, MemoryBudget, type MemoryNeeds, planMemory, realEnv } from '../../base/index.ts';
+import {
+  apportion,
+  type Host,
+  MemoryBudget,
+  type MemoryNeeds,
+  memoryShares,
+  planMemory,
+  realEnv,
+} from '../../base/index.ts';
 import { heapGrowthFor } from '../../base/memory/heap-pacing.ts';
 
 const MB = 2 ** 20;

@@ -92,7 +92,7 @@ test('timestamps of one turn come in one batch and grow over restarts of the ser
   let last = 0n;
   for (let life = 0; life < 3; life++) {
     for (let round = 0; round < 5; round++) {
-      const batch = await Promise.all(Array.from({ length: 200 }, () => client.getTs()));
+      const batch = await Promise.all(Array.from({ length: 200 }, () => Promise.resolve(client.getTs())));
       for (const ts of batch) {
         assert.ok(ts > last);
         last = ts;
