@@ -48,8 +48,8 @@ const LARGEST_FILL_BYTES = 4 << 20;
 /** Fewer pairs are faster to create one by one. */
 const FEWEST_PACKED_PAIRS = 8;
 /**
- * Once the cache is full, only one of this many missed scans fills it. A fill and the evictions for it cost as much as the
- * scan, and are wasted unless the range is read again soon. A prime number is unlikely to follow a workload's period.
+ * Once the cache is full, only one of this many missed reads fills it. A fill and the evictions for it cost as much as the
+ * read, and are wasted unless the keys are read again soon. A prime number is unlikely to follow a workload's period.
  */
 const MISSES_PER_FILL = 13;
 const FULL_SHARE = 0.95;
@@ -76,7 +76,7 @@ export class CachedEngine implements KvEngine, KvCache {
   #newKeys: AbsentKeyFilter | undefined;
   #hits = 0;
   #misses = 0;
-  #scansSinceFill = 0;
+  #missesSinceFill = 0;
 
   constructor(inner: KvEngine, options: CachedEngineOptions) {
     this.#inner = inner;
@@ -122,6 +122,8 @@ export class CachedEngine implements KvEngine, KvCache {
     }
     this.#misses++;
     const value = this.#inner.get(key);
+    if (this.#skipsFill()) return value;
+    this.#missesSinceFill = 0;
     this.#cache.fillPoint(key, value);
     return value;
   }
@@ -178,7 +180,7 @@ export class CachedEngine implements KvEngine, KvCache {
     this.#misses++;
     const answer = this.#inner.scan(range, limit, reverse);
     if (this.#skipsFill()) return answer;
-    this.#scansSinceFill = 0;
+    this.#missesSinceFill = 0;
     if (!(answer instanceof Promise)) {
       this.#fill(range, answer, limit, reverse, []);
       return answer;
@@ -290,7 +292,7 @@ export class CachedEngine implements KvEngine, KvCache {
 
   #skipsFill(): boolean {
     const cache = this.#cache;
-    return cache.sizeBytes >= cache.quotaBytes * FULL_SHARE && ++this.#scansSinceFill < MISSES_PER_FILL;
+    return cache.sizeBytes >= cache.quotaBytes * FULL_SHARE && ++this.#missesSinceFill < MISSES_PER_FILL;
   }
 
   #isNew(key: Key): boolean {

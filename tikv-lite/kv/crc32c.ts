@@ -23,15 +23,16 @@ export function crc32c(bytes: Uint8Array, start: number, end: number): number {
   for (const last = end - 7; at < last; at += 8) {
     const low = crc ^ view.getInt32(at, true);
     const high = view.getInt32(at + 4, true);
+    // The terms that do not depend on the previous step come first.
     crc =
-      TABLE[1792 + (low & 0xff)]! ^
-      TABLE[1536 + ((low >>> 8) & 0xff)]! ^
-      TABLE[1280 + ((low >>> 16) & 0xff)]! ^
-      TABLE[1024 + (low >>> 24)]! ^
       TABLE[768 + (high & 0xff)]! ^
       TABLE[512 + ((high >>> 8) & 0xff)]! ^
       TABLE[256 + ((high >>> 16) & 0xff)]! ^
-      TABLE[high >>> 24]!;
+      TABLE[high >>> 24]! ^
+      TABLE[1792 + (low & 0xff)]! ^
+      TABLE[1536 + ((low >>> 8) & 0xff)]! ^
+      TABLE[1280 + ((low >>> 16) & 0xff)]! ^
+      TABLE[1024 + (low >>> 24)]!;
   }
   for (; at < end; at++) crc = (crc >>> 8) ^ TABLE[(crc ^ bytes[at]!) & 0xff]!;
   return ~crc >>> 0;

@@ -35,7 +35,7 @@ export function compareKeys(a: KeyPlace, b: KeyPlace, shared: number): number {
 }
 
 /** Compares four bytes at a time until they differ. */
-function compareWith(view: DataView, start: number, end: number, key: KeyPlace, shared: number): number {
+export function compareWith(view: DataView, start: number, end: number, key: KeyPlace, shared: number): number {
   const { view: other, keyStart } = key;
   const longer = end - start - (key.keyEnd - keyStart);
   const shorter = longer < 0 ? end - start : key.keyEnd - keyStart;

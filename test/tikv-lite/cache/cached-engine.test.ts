@@ -262,3 +262,21 @@ test('a full cache takes few of the ranges that are scanned once, and takes a ra
   assert.ok(fresh.filter(isHit).length <= 10);
   assert.equal(Array.from({ length: 14 }, () => isHit(19_000)).at(-1), true);
 });
+
+test('a full cache takes few of the keys that are read once, and takes a key that is read often', async () => {
+  const inner = new MemoryEngine();
+  const keys = Array.from({ length: 10_000 }, (_, row) => keyOf(String(row).padStart(5, '0')));
+  await inner.write(
+    keys.map((key) => put(key, 'x'.repeat(100))),
+    { sync: false },
+  );
+  const engine = new CachedEngine(inner, { cachedRange: everything, quotaBytes: 512 << 10 });
+  const isHit = (key: Key): boolean => {
+    const { hits } = engine.cacheStatistics;
+    assert.equal(engine.get(key)?.length, 100);
+    return engine.cacheStatistics.hits > hits;
+  };
+  for (const key of keys.slice(1)) isHit(key);
+  assert.ok(keys.slice(-100).filter(isHit).length <= 10);
+  assert.equal(Array.from({ length: 14 }, () => isHit(keys[0]!)).at(-1), true);
+});

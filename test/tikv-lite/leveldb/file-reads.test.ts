@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { type Disk, DiskError, type Key, realEnv } from '../../../base/index.ts';
+import { type Disk, DiskError, type Key, keyOf, realEnv } from '../../../base/index.ts';
 import { put } from '../kv/engine-conformance.ts';
 import {
   ALL_ROWS,
@@ -99,6 +99,21 @@ test('a scan that is larger than the cache evicts no other blocks, and the cache
   for (let row = 0; row < 40_000; row += 40) engine.get(rowKey(row));
   const { blockCacheBytes, indexBytes } = engine.memory;
   assert.ok(blockCacheBytes > 1 << 20 && blockCacheBytes + indexBytes <= 1.25 * (2 << 20), `${blockCacheBytes} bytes`);
+});
+
+test('a full cache holds more blocks of small entries than would fit into it decoded', async (t) => {
+  const { engine, readsOf } = await flushedRows(t, 0, 2 << 20);
+  const keys = Array.from({ length: 30_000 }, (_, row) => keyOf(`${'d'.repeat(100)}${100_000 + row}`));
+  await engine.write(
+    keys.map((key) => put(key, 'v')),
+    UNSYNCED,
+  );
+  await engine.flush();
+  const readAll = () => {
+    for (let row = 0; row < keys.length; row += 37) assert.equal(String(engine.get(keys[row]!)), 'v');
+  };
+  for (let pass = 0; pass < 5; pass++) readAll();
+  assert.equal((await readsOf(readAll)).length, 0);
 });
 
 test('small neighbours of a large value do not read it again', async (t) => {

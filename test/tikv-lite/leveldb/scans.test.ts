@@ -51,7 +51,7 @@ async function assertReads(reader: Pick<KvEngine, 'get' | 'scan'>, model: Model,
   }
 }
 
-for (const blockCacheBytes of [0, 16 << 20])
+for (const blockCacheBytes of [0, 600 << 10, 16 << 20])
   test(`reads and snapshots follow random writes, flushes and compactions, with a cache of ${blockCacheBytes} bytes`, async (t) => {
     const seed = Number(process.env['SEED'] ?? blockCacheBytes);
     t.diagnostic(`SEED=${seed}`);
@@ -77,29 +77,33 @@ for (const blockCacheBytes of [0, 16 << 20])
     past.snapshot.release();
   });
 
-test('only the newest version of a key is read if its versions span blocks and tables', async (t) => {
-  const { path, remove: removeDirectory } = await temporaryDirectory();
-  const directory = join(path, 'db');
-  // Snapshots make a compaction keep all versions, and its files end after 1 MB.
-  const database = new ClassicLevel(directory, { maxFileSize: 1 << 20, compression: false });
-  await database.open();
-  const text = (version: number): string => `${version}`.padEnd(1500, '.');
-  for (let version = 0; version <= 1600; version++) {
-    await database.batch(['d1', 'd3'].map((key) => ({ type: 'put', key, value: version === 0 ? 'old' : key })));
-    await database.put('d2', text(version));
-    database.snapshot();
-    if (version % 800 === 0) await database.compactRange('d', 'e');
-  }
-  assert.ok(database.getProperty('leveldb.sstables').split("['d2'").length > 2, 'several tables begin with the key');
-  await database.close();
-  const engine = await openLevelEngine({ ...realEnv, directory });
-  t.after(() => engine.close().then(removeDirectory));
-  const expected = ['d1=d1', `d2=${text(1600)}`, 'd3=d3'];
-  assert.equal(String(engine.get(keyOf('d2'))), text(1600));
-  assert.deepEqual(readable(await engine.scan(EVERYTHING, 10, false)), expected);
-  assert.deepEqual(readable(await engine.scan(EVERYTHING, 10, true)), expected.toReversed());
-  assert.deepEqual(readable(await engine.scan({ start: keyOf('d2\0') }, 10, false)), ['d3=d3']);
-});
+for (const blockCacheBytes of [0, 16 << 20])
+  test(`only the newest version of a key is read if its versions span blocks and tables, with a cache of ${blockCacheBytes} bytes`, async (t) => {
+    const { path, remove: removeDirectory } = await temporaryDirectory();
+    const directory = join(path, 'db');
+    // Snapshots make a compaction keep all versions, and its files end after 1 MB.
+    const database = new ClassicLevel(directory, { maxFileSize: 1 << 20, compression: false });
+    await database.open();
+    const text = (version: number): string => `${version}`.padEnd(1500, '.');
+    for (let version = 0; version <= 1600; version++) {
+      await database.batch(['d1', 'd3'].map((key) => ({ type: 'put', key, value: version === 0 ? 'old' : key })));
+      await database.put('d2', text(version));
+      database.snapshot();
+      if (version % 800 === 0) await database.compactRange('d', 'e');
+    }
+    assert.ok(database.getProperty('leveldb.sstables').split("['d2'").length > 2, 'several tables begin with the key');
+    await database.close();
+    const engine = await openLevelEngine({ ...realEnv, directory, blockCacheBytes });
+    t.after(() => engine.close().then(removeDirectory));
+    const expected = ['d1=d1', `d2=${text(1600)}`, 'd3=d3'];
+    assert.deepEqual(
+      ['d1', 'd2', 'd3'].map((key) => `${key}=${String(engine.get(keyOf(key)))}`),
+      expected,
+    );
+    assert.deepEqual(readable(await engine.scan(EVERYTHING, 10, false)), expected);
+    assert.deepEqual(readable(await engine.scan(EVERYTHING, 10, true)), expected.toReversed());
+    assert.deepEqual(readable(await engine.scan({ start: keyOf('d2\0') }, 10, false)), ['d3=d3']);
+  });
 
 test('a page stays valid while later reads evict its blocks', async (t) => {
   const { engine } = await engineWithRows(t, 20_000, { blockCacheBytes: 0 });

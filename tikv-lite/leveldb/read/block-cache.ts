@@ -1,5 +1,5 @@
 /**
- * The cache of verified and decoded SSTable blocks. Blocks are appended to large buffers, the *slabs*, and whole slabs
+ * The cache of verified SSTable blocks. Blocks are appended to large buffers, the *slabs*, and whole slabs
  * are evicted in FIFO order. A cached block therefore needs no JavaScript object, and a hit needs no bookkeeping.
  *
  * Large scans put their blocks into a small probationary queue. A block enters the main queue only if it is read again so
@@ -36,6 +36,11 @@ export class Slab implements Entries {
     this.places = new Int32Array(memory, 0, memory.byteLength >>> 2);
   }
 
+  /** True while a reader holds it. */
+  get isShared(): boolean {
+    return this.#holders > 1;
+  }
+
   /** Keeps the bytes valid after an eviction, until `release`. Without a release, the garbage collector frees them. */
   hold(): void {
     this.#holders++;
@@ -61,6 +66,7 @@ export class BlockCache {
   readonly #main: Queue = { slabs: new Set(), sizeBytes: 0, open: undefined };
   readonly #probation: Queue = { slabs: new Set(), sizeBytes: 0, open: undefined };
   #nextId = 1;
+  #transient: Slab | undefined;
 
   constructor(capacityBytes: number) {
     this.capacityBytes = capacityBytes;
@@ -70,6 +76,15 @@ export class BlockCache {
     return this.#main.sizeBytes + this.#probation.sizeBytes;
   }
 
+  /** True if the next slab of the main queue evicts another. */
+  get isFull(): boolean {
+    return this.#main.sizeBytes + SLAB_BYTES > this.capacityBytes - this.#probationBytes;
+  }
+
+  get #probationBytes(): number {
+    return Math.min(MAX_PROBATION_BYTES, this.capacityBytes * PROBATION_SHARE);
+  }
+
   /** Returns undefined if the slab has been evicted. */
   slab(id: number): Slab | undefined {
     return this.#slabs.get(id);
@@ -77,7 +92,7 @@ export class BlockCache {
 
   /** Returns a slab with room for a block. `formerId` is the slab that last held the block, or 0. */
   slabFor(neededBytes: number, formerId: number, isLargeScan: boolean): Slab {
-    const probationBytes = Math.min(MAX_PROBATION_BYTES, this.capacityBytes * PROBATION_SHARE);
+    const probationBytes = this.#probationBytes;
     const mainBytes = this.capacityBytes - probationBytes;
     const isReadAgain = formerId > 0 && (this.#nextId - formerId) * SLAB_BYTES <= mainBytes;
     const isMain = (!isLargeScan || isReadAgain) && neededBytes <= Math.max(SLAB_BYTES, mainBytes / 2);
@@ -92,6 +107,17 @@ export class BlockCache {
     queue.sizeBytes += slab.bytes.length;
     if (isSmall) queue.open = slab;
     return slab;
+  }
+
+  /** Returns a slab for entries that are not cached. They are valid until the next call, unless the caller holds it. */
+  transientSlab(neededBytes: number): Slab {
+    if (neededBytes >= LARGE_VALUE_BYTES) return new Slab(0, neededBytes);
+    if (this.#transient?.isShared === false) this.#transient.filled = 0;
+    if (this.#transient === undefined || this.#transient.filled + neededBytes > SLAB_BYTES) {
+      this.#transient?.release();
+      this.#transient = new Slab(0, neededBytes);
+    }
+    return this.#transient;
   }
 
   clear(): void {

@@ -1,13 +1,13 @@
 /**
- * Decodes a data block into a slab of the block cache. It restores the key prefixes that LevelDB has left out, and keeps
- * only the newest entry of each key.
+ * Decodes a data block, or a part of it, into a slab. It restores the key prefixes that LevelDB has left out, and keeps
+ * only the newest entry of each key. Only one decoder may be in use at a time.
  *
  * A decoded block consists of a header, the places of its entries, and their keys and values. The header is as large as
  * the places of one entry, and holds the numbers of the block's first entry and of the entry after its last.
  */
 
 import { copyBytes, readUvarint, uvarintLength, viewOf } from '../../../base/index.ts';
-import { PLACES } from '../../kv/entries.ts';
+import { compareWith, type KeyPlace, LARGE_VALUE_BYTES, PLACES } from '../../kv/entries.ts';
 import { entriesEnd, KEY_SUFFIX_BYTES } from '../sstable/sstable.ts';
 import type { Slab } from './block-cache.ts';
 
@@ -17,48 +17,75 @@ const ENTRY_BYTES = 4 * PLACES;
 const STEP_BYTES = 8;
 const SHORT_RUN_BYTES = 256;
 
+/** The key of the entry that the last search found. Only blocks below this size are searched. */
+const foundKey = viewOf(new Uint8Array(LARGE_VALUE_BYTES + STEP_BYTES));
+
+/** Methods throw RangeError if the entries do not fit the block or each other. */
 export class BlockDecoder {
-  /** The most that `decodeInto` takes of a slab. */
-  readonly neededBytes: number;
   readonly #contents: Uint8Array;
-  readonly #count: number;
+  readonly #source: DataView;
+  readonly #start: number;
+  /** The list of restart points, which are the offsets of the entries that have a whole key. */
+  readonly #restartsAt: number;
+  readonly #restarts: number;
+  /** The entries to decode, and how much of the first one's key is in `foundKey`. */
+  #from: number;
+  #to: number;
+  #knownLength = 0;
+  #count = 0;
   #at = 0;
 
-  /** Throws RangeError if the entries do not fit the block or each other. */
-  constructor(contents: Uint8Array) {
+  /** The block lies between `start` and `end` of `contents`, of which `source` is a view. */
+  constructor(contents: Uint8Array, source: DataView, start: number, end: number) {
     this.#contents = contents;
-    const end = entriesEnd(contents);
-    if (end + STEP_BYTES > contents.length) throw new RangeError('corrupt SSTable block: it has no restart point');
-    let [count, bytes, keyLength] = [0, 0, 0];
-    for (; this.#at < end; count++) {
+    this.#source = source;
+    this.#start = start;
+    this.#restartsAt = entriesEnd(contents, end);
+    this.#restarts = (end - this.#restartsAt) / 4 - 1;
+    if (this.#restarts === 0 || this.#restartsAt <= start) throw new RangeError('corrupt SSTable block: it is empty');
+    this.#from = start;
+    this.#to = this.#restartsAt;
+  }
+
+  /** Leaves out the entries before `start`, and those from `end` on. If both are one object, one entry remains. */
+  narrow(start: KeyPlace | undefined, end: KeyPlace | undefined): void {
+    if (end !== undefined && end !== start) this.#to = this.#find(end);
+    if (start === undefined) return;
+    this.#from = this.#find(start);
+    if (end === start) this.#to = this.#at;
+  }
+
+  /** Returns the most that `decodeInto` takes of a slab. It must be called first. */
+  measure(): number {
+    let [count, bytes, keyLength] = [0, 0, this.#from === this.#start ? 0 : this.#knownLength];
+    for (this.#at = this.#from; this.#at < this.#to; count++) {
       const shared = this.#number();
       const own = this.#number();
       const valueLength = this.#number();
-      if (shared > keyLength || shared + own < KEY_SUFFIX_BYTES)
-        throw new RangeError('corrupt SSTable block: invalid key prefix');
+      this.#checkEntry(keyLength, shared, own, valueLength);
       keyLength = shared + own;
       bytes += keyLength + valueLength;
       this.#at += own + valueLength;
     }
-    if (this.#at !== end || count === 0) throw new RangeError('corrupt SSTable block: its entries do not fill it');
     this.#count = count;
-    this.neededBytes = ENTRY_BYTES * (count + 2) + bytes + STEP_BYTES;
+    return ENTRY_BYTES * (count + 2) + bytes + STEP_BYTES;
   }
 
-  /** Appends the block to the slab, and returns the number of its header. */
+  /** Appends the entries to the slab, and returns the number of their header. */
   decodeInto(slab: Slab): number {
     const { view, places } = slab;
-    const source = viewOf(this.#contents);
+    const source = this.#source;
     const header = Math.ceil(slab.filled / ENTRY_BYTES);
     let entry = header + 1;
     let filled = ENTRY_BYTES * (entry + this.#count);
     let [previousStart, previousLength] = [filled, -1];
-    this.#at = 0;
+    this.#at = this.#from;
+    if (this.#count > 0 && this.#from > this.#start) copyRun(foundKey, 0, view, filled, this.#knownLength);
     for (let left = this.#count; left > 0; left--) {
       const shared = this.#number();
       const own = this.#number();
       const rest = own + this.#number();
-      // After a skipped entry, the prefix is already in place.
+      // For the first entry and after a skipped one, the prefix is already in place.
       if (previousStart !== filled) copyRun(view, previousStart, view, filled, shared);
       copyRun(source, this.#at, view, filled + shared, rest);
       this.#at += rest;
@@ -79,6 +106,50 @@ export class BlockDecoder {
     places[PLACES * header + 1] = entry;
     slab.filled = filled;
     return header;
+  }
+
+  /** Returns the offset of the first entry whose key is at least `key`, and moves past that entry. */
+  #find(key: KeyPlace): number {
+    this.#at = this.#restartBefore(key);
+    this.#knownLength = 0;
+    while (this.#at < this.#restartsAt) {
+      const entryAt = this.#at;
+      const shared = this.#number();
+      const own = this.#number();
+      const valueLength = this.#number();
+      this.#checkEntry(this.#knownLength, shared, own, valueLength);
+      copyRun(this.#source, this.#at, foundKey, shared, own);
+      this.#knownLength = shared + own;
+      this.#at += own + valueLength;
+      if (compareWith(foundKey, 0, shared + own - KEY_SUFFIX_BYTES, key, 0) >= 0) return entryAt;
+    }
+    return this.#at;
+  }
+
+  /** Returns the offset of the last restart point with a smaller key, because one with the same key may be an old version. */
+  #restartBefore(key: KeyPlace): number {
+    let found = this.#start;
+    for (let low = 1, high = this.#restarts; low < high; ) {
+      const middle = (low + high) >>> 1;
+      const entryAt = this.#start + this.#source.getUint32(this.#restartsAt + 4 * middle, true);
+      this.#at = entryAt;
+      const shared = this.#number();
+      const own = this.#number();
+      this.#checkEntry(0, shared, own, this.#number());
+      if (compareWith(this.#source, this.#at, this.#at + own - KEY_SUFFIX_BYTES, key, 0) >= 0) high = middle;
+      else {
+        found = entryAt;
+        low = middle + 1;
+      }
+    }
+    return found;
+  }
+
+  #checkEntry(previousKeyLength: number, shared: number, own: number, valueLength: number): void {
+    if (shared > previousKeyLength || shared + own < KEY_SUFFIX_BYTES)
+      throw new RangeError('corrupt SSTable block: invalid key prefix');
+    if (this.#at + own + valueLength > this.#restartsAt)
+      throw new RangeError('corrupt SSTable block: an entry exceeds it');
   }
 
   #number(): number {

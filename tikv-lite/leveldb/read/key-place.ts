@@ -1,13 +1,23 @@
 /** Converts keys to bytes, so that they can be compared with stored ones. */
 
-import { type Key, keyToBytes, viewOf, writeBinary } from '../../../base/index.ts';
+import { type Key, viewOf, writeBinary } from '../../../base/index.ts';
 import type { KeyPlace } from '../../kv/entries.ts';
 
 const scratchBytes = new Uint8Array(1024);
 const scratch = { view: viewOf(scratchBytes), keyStart: 0, keyEnd: 0 };
 
+/** Consecutive keys share a buffer and its view, which cost more to create than a short scan's comparisons. */
+const SHARED_BYTES = 8 << 10;
+let shared = { bytes: scratchBytes, view: scratch.view, filled: scratchBytes.length };
+
 export function placeOf(key: Key): KeyPlace {
-  return { view: viewOf(keyToBytes(key)), keyStart: 0, keyEnd: key.length };
+  if (shared.filled + key.length >= shared.bytes.length) {
+    const bytes = new Uint8Array(SHARED_BYTES + key.length);
+    shared = { bytes, view: viewOf(bytes), filled: 0 };
+  }
+  const keyStart = shared.filled;
+  shared.filled += writeBinary(shared.bytes, keyStart, key);
+  return { view: shared.view, keyStart, keyEnd: shared.filled };
 }
 
 /** The result is valid until the next call. */

@@ -51,7 +51,7 @@ export class LevelCursor extends Cursor {
       const ahead = this.#readAhead;
       if (slab !== undefined) this.#enterBlock(table, slab);
       else if (ahead !== undefined && block >= ahead.first && block < ahead.end)
-        this.#enterBlock(table, table.decode(ahead, block, this.request.isLarge));
+        this.#enterBlock(table, table.load(ahead, block, this.request.isLarge));
       else {
         const reading = this.#read(table);
         if (reading !== undefined) return reading;
@@ -98,15 +98,17 @@ export class LevelCursor extends Cursor {
     this.#block = step > 0 ? this.#firstBlock : this.#lastBlock;
   }
 
-  #enterBlock(table: Table, slab: Slab): void {
-    const { startPlace, endPlace, step } = this.request;
+  #enterBlock(table: Table, cached: Slab): void {
+    const { step } = this.request;
     const block = this.#block;
-    let first = table.firstEntry(block, slab);
-    let end = table.endEntry(block, slab);
+    const startPlace = block === this.#firstBlock ? this.request.startPlace : undefined;
+    const endPlace = block === this.#lastBlock ? this.request.endPlace : undefined;
+    let { slab, first, end } = table.entries(block, cached, startPlace, endPlace);
     // The previous table may end with a newer version of the first key.
-    if (block === 0 && this.#tableAt > 0 && this.#level[this.#tableAt - 1]!.largestKey === table.smallestKey) first++;
-    if (block === this.#firstBlock) first = findEntry(slab, startPlace, first, end);
-    if (block === this.#lastBlock && endPlace !== undefined) end = findEntry(slab, endPlace, first, end);
+    const followsTable = block === 0 && this.#tableAt > this.#firstTable;
+    if (followsTable && this.#level[this.#tableAt - 1]!.largestKey === table.smallestKey) first++;
+    if (startPlace !== undefined) first = findEntry(slab, startPlace, first, end);
+    if (endPlace !== undefined) end = findEntry(slab, endPlace, first, end);
     this.#setSlab(slab);
     this.#firstEntry = first;
     this.#endEntry = end;

@@ -3,9 +3,9 @@
  * after a compaction has deleted it. Methods throw DamagedTableError.
  */
 
-import { bufferOver, type DiskFile, type Key } from '../../../base/index.ts';
+import { bufferOver, type DiskFile, type Key, viewOf } from '../../../base/index.ts';
 import { giveBackMemory, takeMemory } from '../../kv/buffer-pool.ts';
-import { type KeyPlace, PLACES } from '../../kv/entries.ts';
+import { type KeyPlace, LARGE_VALUE_BYTES, PLACES } from '../../kv/entries.ts';
 import type { ReadLatency } from '../read-latency.ts';
 import type { ManifestTable } from '../recovery/manifest.ts';
 import { BloomFilter } from '../sstable/bloom-filter.ts';
@@ -31,6 +31,13 @@ export interface StoredBlocks {
   readonly into: Buffer;
 }
 
+/** The entries from `first` up to `end`. They are valid until the next read, unless the caller holds the slab. */
+export interface BlockEntries {
+  readonly slab: Slab;
+  readonly first: number;
+  readonly end: number;
+}
+
 export function releaseBlocks({ into }: StoredBlocks): void {
   giveBackMemory(into.buffer as ArrayBuffer);
 }
@@ -44,6 +51,19 @@ function decompressionBuffer(length: number): Uint8Array {
 
 /** The bytes per block that say where it is cached. */
 const LOCATION_BYTES = 10;
+const HEADER_BYTES = 4 * PLACES;
+/** The header of a block that is cached undecoded holds this value and the block's end. */
+const UNDECODED = -1;
+
+/** Returns the number of the block's header. */
+function appendUndecoded(slab: Slab, contents: Uint8Array): number {
+  const header = Math.ceil(slab.filled / HEADER_BYTES);
+  slab.bytes.set(contents, HEADER_BYTES * (header + 1));
+  slab.filled = HEADER_BYTES * (header + 1) + contents.length;
+  slab.places[PLACES * header] = UNDECODED;
+  slab.places[PLACES * header + 1] = slab.filled;
+  return header;
+}
 
 export class Table {
   readonly name: string;
@@ -109,27 +129,38 @@ export class Table {
   }
 
   /** Returns the block in which a key belongs, or the first or last block if it is outside of the table. */
-  blockOf(key: Key, { view, keyStart, keyEnd }: KeyPlace, likely?: number): number {
+  blockOf(key: Key, place: KeyPlace, likely?: number): number {
     if (key <= this.smallestKey) return 0;
-    return key > this.largestKey ? this.index.blocks - 1 : this.index.blockOf(view, keyStart, keyEnd, likely);
+    return key > this.largestKey ? this.index.blocks - 1 : this.index.blockOf(place, likely);
   }
 
   mayHold(block: number, hash: number): boolean {
     return this.#filter?.mayHold(this.index.offsetOf(block), hash) !== false;
   }
 
-  /** Returns the slab that holds the block. It is valid until the next block is decoded, unless the caller holds it. */
+  /** Returns the slab that holds the block. It is valid until the next block is loaded. */
   cached(block: number): Slab | undefined {
     return this.#context.cache.slab(this.#slabIds[block]!);
   }
 
-  /** Returns the number of the first entry of a cached block in its slab. */
-  firstEntry(block: number, slab: Slab): number {
-    return slab.places[PLACES * this.#headers[block]!]!;
-  }
-
-  endEntry(block: number, slab: Slab): number {
-    return slab.places[PLACES * this.#headers[block]! + 1]!;
+  /**
+   * Returns entries of a cached block, which include those from `start` up to `end`. A point read passes its key as both.
+   */
+  entries(block: number, cached: Slab, start: KeyPlace | undefined, end: KeyPlace | undefined): BlockEntries {
+    let slab = cached;
+    let header = this.#headers[block]!;
+    if (slab.places[PLACES * header] === UNDECODED) {
+      try {
+        const { bytes, view, places } = cached;
+        const decoder = new BlockDecoder(bytes, view, HEADER_BYTES * (header + 1), places[PLACES * header + 1]!);
+        decoder.narrow(start, end);
+        slab = this.#context.cache.transientSlab(decoder.measure());
+        header = this.#decode(decoder, block, slab);
+      } catch (error) {
+        throw new DamagedTableError(problemOf(error), this.name);
+      }
+    }
+    return { slab, first: slab.places[PLACES * header]!, end: slab.places[PLACES * header + 1]! };
   }
 
   /** Reads blocks on the event loop. */
@@ -150,26 +181,33 @@ export class Table {
     });
   }
 
-  /** Verifies one of the blocks, and puts it into the cache. */
-  decode({ first, bytes }: StoredBlocks, block: number, isLargeScan: boolean): Slab {
-    const { index } = this;
-    let decoder: BlockDecoder;
+  /**
+   * Verifies one of the blocks, and puts it into the cache. A full cache takes the blocks of small reads undecoded: they
+   * need less room, and most of their entries would be evicted unread.
+   */
+  load({ first, bytes }: StoredBlocks, block: number, isLargeScan: boolean): Slab {
+    const { cache } = this.#context;
+    const formerId = this.#slabIds[block]!;
+    let slab: Slab;
     try {
-      decoder = new BlockDecoder(
-        verifiedContents(bytes, index.block(block), index.offsetOf(first), decompressionBuffer),
+      const contents = verifiedContents(
+        bytes,
+        this.index.block(block),
+        this.index.offsetOf(first),
+        decompressionBuffer,
       );
+      if (cache.isFull && !isLargeScan && contents.length < LARGE_VALUE_BYTES) {
+        slab = cache.slabFor(2 * HEADER_BYTES + contents.length, formerId, false);
+        this.#headers[block] = appendUndecoded(slab, contents);
+      } else {
+        const decoder = new BlockDecoder(contents, viewOf(contents), 0, contents.length);
+        slab = cache.slabFor(decoder.measure(), formerId, isLargeScan);
+        this.#headers[block] = this.#decode(decoder, block, slab);
+      }
     } catch (error) {
       throw new DamagedTableError(problemOf(error), this.name);
     }
-    const slab = this.#context.cache.slabFor(decoder.neededBytes, this.#slabIds[block]!, isLargeScan);
-    const header = decoder.decodeInto(slab);
-    const { view, places } = slab;
-    const firstAt = PLACES * (header + 1);
-    // The previous block ends with a newer version of the first key.
-    if (block > 0 && index.compareSeparator(block - 1, view, places[firstAt]!, places[firstAt + 1]!) === 0)
-      places[PLACES * header]!++;
     this.#slabIds[block] = slab.id;
-    this.#headers[block] = header;
     return slab;
   }
 
@@ -181,6 +219,17 @@ export class Table {
 
   close(): Promise<void> {
     return this.#file.close();
+  }
+
+  /** Returns the number of the entries' header. */
+  #decode(decoder: BlockDecoder, block: number, slab: Slab): number {
+    const header = decoder.decodeInto(slab);
+    const { view, places } = slab;
+    if (block === 0 || places[PLACES * header + 1] === header + 1) return header;
+    const firstKey = { view, keyStart: places[PLACES * (header + 1)]!, keyEnd: places[PLACES * (header + 1) + 1]! };
+    // The previous block ends with a newer version of the first key.
+    if (this.index.compareSeparator(block - 1, firstKey) === 0) places[PLACES * header]!++;
+    return header;
   }
 
   #bufferFor(first: number, end: number): Buffer {

@@ -126,18 +126,18 @@ export class View {
       if (!table.mayHold(block, hash)) continue;
       const slab = table.cached(block);
       if (slab === undefined) return new CacheMiss(level, table, block);
-      const entry = entryIn(slab, table, block, place);
-      if (entry !== NO_ENTRY) return valueAt(slab, entry);
+      const value = valueIn(slab, table, block, place);
+      if (value !== null) return value;
     }
     return undefined;
   }
 
   #resume(key: Key, { level, table, block }: CacheMiss, stored: StoredBlocks): Lookup {
-    const slab = table.cached(block) ?? table.decode(stored, block, false);
+    const slab = table.cached(block) ?? table.load(stored, block, false);
     releaseBlocks(stored);
     const place = scratchPlaceOf(key);
-    const entry = entryIn(slab, table, block, place);
-    return entry === NO_ENTRY ? this.#lookUpFrom(level + 1, key, place) : valueAt(slab, entry);
+    const value = valueIn(slab, table, block, place);
+    return value === null ? this.#lookUpFrom(level + 1, key, place) : value;
   }
 
   /** `miss` is the result for the first key that has no value yet. */
@@ -182,10 +182,11 @@ export class View {
   }
 }
 
-function entryIn(slab: Slab, table: Table, block: number, key: KeyPlace): number {
-  const end = table.endEntry(block, slab);
-  const entry = findEntry(slab, key, table.firstEntry(block, slab), end);
-  return entry < end && compareEntry(slab, entry, key, 0) === 0 ? entry : NO_ENTRY;
+/** Returns undefined for a deletion, and null if the block does not have the key. */
+function valueIn(cached: Slab, table: Table, block: number, key: KeyPlace): Uint8Array | undefined | null {
+  const { slab, first, end } = table.entries(block, cached, key, key);
+  const entry = findEntry(slab, key, first, end);
+  return entry < end && compareEntry(slab, entry, key, 0) === 0 ? valueAt(slab, entry) : null;
 }
 
 function close(merge: Merge, isPage: boolean): Key | undefined {

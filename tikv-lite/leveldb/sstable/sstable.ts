@@ -77,8 +77,8 @@ export function verifiedContents(
 }
 
 /** Returns where the entries of a block end and its restart points begin. */
-export function entriesEnd(block: Uint8Array): number {
-  const at = block.length - 4;
+export function entriesEnd(block: Uint8Array, end = block.length): number {
+  const at = end - 4;
   const restarts = (block[at]! | (block[at + 1]! << 8) | (block[at + 2]! << 16) | (block[at + 3]! << 24)) >>> 0;
   if (at < 4 * restarts) throw new RangeError('corrupt SSTable block: invalid number of restart points');
   return at - 4 * restarts;

@@ -1,5 +1,7 @@
 /** The index block of an SSTable, which maps keys to data blocks. */
 
+import { viewOf } from '../../../base/index.ts';
+import { compareWith, type KeyPlace } from '../../kv/entries.ts';
 import { type Block, Cursor, entriesEnd, KEY_SUFFIX_BYTES, TRAILER_BYTES } from './sstable.ts';
 
 export class TableIndex {
@@ -9,7 +11,7 @@ export class TableIndex {
    * Between every two blocks, a key that is at least the last key of the first. It is smaller than the first key of the
    * second, unless that is an older version of the same key. The table's common prefix is left out.
    */
-  readonly #separators: Uint8Array;
+  readonly #separators: DataView;
   readonly #separatorOffsets: Uint32Array;
   readonly #prefixLength: number;
 
@@ -30,7 +32,7 @@ export class TableIndex {
       separatorOffsets.push(filled);
     }
     this.#offsets = Float64Array.from(offsets);
-    this.#separators = separators.slice(0, filled);
+    this.#separators = viewOf(separators.slice(0, filled));
     this.#separatorOffsets = Uint32Array.from(separatorOffsets);
     this.#prefixLength = prefixLength;
   }
@@ -40,7 +42,7 @@ export class TableIndex {
   }
 
   get sizeBytes(): number {
-    return this.#offsets.byteLength + this.#separators.length + this.#separatorOffsets.byteLength;
+    return this.#offsets.byteLength + this.#separators.byteLength + this.#separatorOffsets.byteLength;
   }
 
   block(number: number): Block {
@@ -55,28 +57,21 @@ export class TableIndex {
    * Returns the block in which a key belongs. The key must lie between the table's smallest and largest key. If it is
    * known not to be before the block `likely`, that one is tried first.
    */
-  blockOf(key: DataView, start: number, end: number, likely?: number): number {
+  blockOf(key: KeyPlace, likely?: number): number {
     let low = likely ?? 0;
     let high = this.blocks - 1;
-    if (likely !== undefined && low < high && this.compareSeparator(low, key, start, end) >= 0) return low;
+    if (likely !== undefined && low < high && this.compareSeparator(low, key) >= 0) return low;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (this.compareSeparator(middle, key, start, end) < 0) low = middle + 1;
+      if (this.compareSeparator(middle, key) < 0) low = middle + 1;
       else high = middle;
     }
     return low;
   }
 
   /** Compares the separator after `block` with a key of the table. */
-  compareSeparator(block: number, key: DataView, start: number, end: number): number {
-    const separators = this.#separators;
-    const separatorEnd = this.#separatorOffsets[block + 1]!;
-    let at = this.#separatorOffsets[block]!;
-    let keyAt = start + this.#prefixLength;
-    for (; at < separatorEnd && keyAt < end; at++, keyAt++) {
-      const difference = separators[at]! - key.getUint8(keyAt);
-      if (difference !== 0) return difference;
-    }
-    return separatorEnd - at - (end - keyAt);
+  compareSeparator(block: number, key: KeyPlace): number {
+    const [offsets, prefixLength] = [this.#separatorOffsets, this.#prefixLength];
+    return compareWith(this.#separators, offsets[block]! - prefixLength, offsets[block + 1]!, key, prefixLength);
   }
 }
