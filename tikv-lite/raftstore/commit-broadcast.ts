@@ -7,7 +7,7 @@
 import type { Timers } from '../../base/index.ts';
 
 /** How long a new commit index waits for an append message to carry it. */
-const BROADCAST_DELAY_MS = 4;
+const BROADCAST_DELAY_MS = 20;
 
 /** The part of a replica that the broadcast uses. */
 export interface Committer {

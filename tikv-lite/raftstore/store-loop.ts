@@ -18,7 +18,7 @@ import { CommitBroadcast } from './commit-broadcast.ts';
 import { DiskSpace } from './disk-space.ts';
 import type { FlowControl } from './flow-control.ts';
 import { GradualWrites } from './gradual-writes.ts';
-import { afterGroupCommitDelay } from './group-commit.ts';
+import { afterGroupCommitDelay, ProposalGate } from './group-commit.ts';
 import { hasLargeEntry } from './large-entries.ts';
 import { LARGE_ENTRY_MS, MAX_ENGINE_PENDING_BYTES, MAX_ROUNDS_PER_ITERATION } from './limits.ts';
 import { type LogItem, writeLength } from './log/log-items.ts';
@@ -78,6 +78,7 @@ export class StoreLoop<P extends LoopPeer> {
   readonly #host: LoopHost<P>;
   readonly #space: DiskSpace;
   readonly #commitBroadcast: CommitBroadcast<P>;
+  readonly #gate: ProposalGate;
   readonly #awake = new Set<P>();
   /** The peers that wait for another replica to be created during log replay. */
   readonly #blocked = new Set<P>();
@@ -106,6 +107,12 @@ export class StoreLoop<P extends LoopPeer> {
     this.room = new WriteBackpressure(host.engine, host.env.timers, memoryShares(host.env.host).bufferBytes);
     this.gradualWrites = new GradualWrites(host.env.timers, (batch) => this.guard(() => this.#commit(batch)));
     this.#commitBroadcast = new CommitBroadcast(host.env.timers, (peer) => this.wake(peer));
+    this.#gate = new ProposalGate({
+      clock: host.env.clock,
+      timers: host.env.timers,
+      waiting: () => [...this.#awake].reduce((sum, { proposals }) => sum + proposals.waitingCount, 0),
+      opened: () => this.guard(() => this.#turn()),
+    });
     this.#space = new DiskSpace({
       env: host.env,
       directory: host.directory,
@@ -235,7 +242,7 @@ export class StoreLoop<P extends LoopPeer> {
     if (this.#isScheduled || this.#isWriting) return;
     this.#isScheduled = true;
     const { clock, timers } = this.#host.env;
-    // Only a standalone store delays for group commit. In a cluster the delay would hold back Raft messages.
+    // In a cluster, a delay of the whole round would hold back Raft messages, so the gate delays only proposals.
     if (this.#host.transport === noTransport) afterGroupCommitDelay(clock, timers, this.#scheduled);
     else timers.nextTurn(this.#scheduled);
   }
@@ -258,7 +265,8 @@ export class StoreLoop<P extends LoopPeer> {
   #turn(): void {
     let rounds = 0;
     this.#host.sender().prepare();
-    while (this.#canProceed() && this.#round({ admitsProposals: true })) {
+    const admitsProposals = this.#host.transport === noTransport || (this.#canProceed() && this.#gate.admits());
+    while (this.#canProceed() && this.#round({ admitsProposals })) {
       if (++rounds < MAX_ROUNDS_PER_ITERATION) continue;
       this.schedule();
       break;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { afterGroupCommitDelay } from '../../../tikv-lite/raftstore/group-commit.ts';
+import { afterGroupCommitDelay, ProposalGate } from '../../../tikv-lite/raftstore/group-commit.ts';
 
 /** Returns the number of event-loop iterations, with the given durations, after which the group commit starts. */
 function turnsWaited(turnsMs: readonly number[]): number {
@@ -25,4 +25,37 @@ test('a group waits for the first idle turn, and little longer than a millisecon
   assert.equal(turnsWaited([0.2, 0.2, 0.01, 0.2]), 3);
   assert.equal(turnsWaited([0.4, 0.4, 0.4, 0.4, 0.4]), 4);
   assert.equal(turnsWaited([5, 5]), 1);
+});
+
+/** Returns a function that makes one proposal, and returns the number of iterations for which the gate holds it back. */
+function openGate() {
+  let [nowMs, waiting] = [0, 0];
+  const due: (() => void)[] = [];
+  const gate = new ProposalGate({
+    clock: { monotonicMs: () => nowMs },
+    timers: { nextTurn: (callback) => void due.push(callback) },
+    waiting: () => waiting,
+    opened: () => {},
+  });
+  return (iterationMs: number, proposalsPerIteration: number): number => {
+    let iterations = 0;
+    for (waiting = 1; !gate.admits(); iterations++) {
+      nowMs += iterationMs;
+      waiting += proposalsPerIteration;
+      due.shift()!();
+    }
+    return iterations;
+  };
+}
+
+test('replicated proposals wait until the event loop is idle, four have gathered, or 8 ms have passed', () => {
+  const propose = openGate();
+  assert.deepEqual([propose(0.01, 0), propose(1, 1), propose(1, 0)], [1, 3, 8]);
+});
+
+test('a lone writer on a busy event loop rarely waits, and groups form again when other writers appear', () => {
+  const propose = openGate();
+  const delayed = (others: number) => Array.from({ length: 100 }, () => propose(1, others)).filter(Boolean).length;
+  assert.equal(delayed(0), 7);
+  assert.equal(delayed(1), 69);
 });

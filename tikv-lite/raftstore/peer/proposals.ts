@@ -95,6 +95,10 @@ export class Proposals<R extends ProposingReplica> {
     return this.#waiting.length > 0;
   }
 
+  get waitingCount(): number {
+    return this.#waiting.length;
+  }
+
   /** The size of the next waiting proposal. */
   get nextBytes(): number {
     return this.#waiting.first?.data.length ?? 0;
