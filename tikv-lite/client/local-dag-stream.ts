@@ -1,6 +1,6 @@
 /**
  * Evaluates a coprocessor DAG on the client, over plain scans. It takes the place of the stores for ranges in which the
- * transaction has buffered writes, and for those that a store has refused.
+ * transaction has buffered writes, for those that a store has refused, and for a few rows that this process has cached.
  */
 
 import {
@@ -21,11 +21,11 @@ export class LocalDagStream implements DagStream {
   readonly #operator: Operator;
   #isOpen = false;
 
-  constructor(reader: Pick<Reader, 'scan' | 'batchGet'>, request: DagSelect) {
+  /** `known` has all pairs of the request's ranges in ascending order, if the caller has read them already. */
+  constructor(reader: Pick<Reader, 'scan' | 'batchGet'>, request: DagSelect, known?: readonly KvPair[]) {
     const { dag, ranges, evaluation } = request;
     const { reverse } = dag.scan;
-    const areKeys = ranges.length > 1 && !reverse && ranges.every(({ start, end }) => end === nextKey(start));
-    const source = areKeys ? new KeyListScanner(reader, ranges) : new RangesSource(reader, ranges, reverse);
+    const source = known === undefined ? scannerOf(reader, ranges, reverse) : listScanner(known, reverse);
     const counted = (pairs: readonly KvPair[]): readonly KvPair[] => {
       request.examined?.(pairs.length, bytesOfPairs(pairs));
       return pairs;
@@ -43,6 +43,16 @@ export class LocalDagStream implements DagStream {
   close(): ValueOrPromise<void> {
     return this.#operator.close();
   }
+}
+
+function scannerOf(reader: Pick<Reader, 'scan' | 'batchGet'>, ranges: readonly KeyRange[], reverse: boolean): Scanner {
+  const areKeys = ranges.length > 1 && !reverse && ranges.every(({ start, end }) => end === nextKey(start));
+  return areKeys ? new KeyListScanner(reader, ranges) : new RangesSource(reader, ranges, reverse);
+}
+
+function listScanner(pairs: readonly KvPair[], reverse: boolean): Scanner {
+  const rest = reverse ? pairs.toReversed() : [...pairs];
+  return { next: (maxPairs) => rest.splice(0, maxPairs), close: () => {} };
 }
 
 /** Reads the pairs of several ranges in sequence. */

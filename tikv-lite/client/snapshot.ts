@@ -43,6 +43,9 @@ import {
   type Snapshot,
 } from './storage.ts';
 
+/** Up to this many cached rows of a local region cost less to evaluate here than to request, encode and decode. */
+const MAX_CACHED_DAG_PAIRS = 256;
+
 /**
  * The number of transactions whose locks one snapshot may bypass. It waits for any further ones, so this must exceed the
  * number of prepared transactions.
@@ -322,6 +325,8 @@ export class SnapshotReader implements Snapshot {
   select(request: DagSelect): DagStream | undefined {
     const { garbage, isTikv, tikvDialect, pushdown } = this.#context;
     garbage.require(this.#at.ts);
+    const cached = this.scanCached(request.ranges, MAX_CACHED_DAG_PAIRS);
+    if (cached !== undefined) return new LocalDagStream(this, request, cached);
     const evaluate = (ranges: readonly KeyRange[]): DagStream => {
       pushdown.fallback++;
       return new LocalDagStream(this, { ...request, ranges });
