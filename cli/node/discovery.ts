@@ -4,7 +4,7 @@
  */
 
 import { ConfigError, pause, recoverWith } from '../../base/index.ts';
-import { callOnce, type GrpcServer, MAX_RECONNECT_MS, nodepb, RpcError } from '../../base/rpc/index.ts';
+import { callOnce, type GrpcServer, MAX_RECONNECT_MS, nodepb, type pdpb, RpcError } from '../../base/rpc/index.ts';
 import { addressOfMember, membersAt } from '../../pd/rpc/index.ts';
 import type { RoleServer } from '../roles/role-server.ts';
 import { checkAddress, identityAt, PROBE_TIMEOUT_MS } from './admission.ts';
@@ -21,6 +21,10 @@ function otherCluster(address: string, theirs: bigint, own: bigint): ConfigError
   return new ConfigError(
     `--join ${address} belongs to cluster ${theirs}, but the data directory to cluster ${own}. Correct --join, or use an empty --data-dir`,
   );
+}
+
+function copiedDirectory(evidence: string): ConfigError {
+  return new ConfigError(`the data directory is a copy or is outdated: ${evidence}. Join with an empty --data-dir`);
 }
 
 export class Discovery {
@@ -48,14 +52,36 @@ export class Discovery {
     return plan;
   }
 
-  /** Rejects with ConfigError if one of the addresses responds for another cluster. */
-  async refuseOtherClusters(addresses: readonly string[], clusterId: bigint): Promise<void> {
+  /**
+   * Rejects with ConfigError if one of the addresses responds for another cluster. A copied directory has the cluster id of
+   * its original, so if the directory has a PD, `memberIds` lists its members, and the others must know one of them.
+   */
+  async refuseOtherClusters(
+    addresses: readonly string[],
+    clusterId: bigint,
+    memberIds?: readonly number[],
+  ): Promise<void> {
     const checks = addresses.map(async (address) => {
-      const response = await membersAt(address, this.#links, CHECK_TIMEOUT_MS).catch(recoverWith(() => undefined));
-      const theirs = response?.header?.clusterId ?? 0n;
-      if (theirs !== 0n && theirs !== clusterId) throw otherCluster(address, theirs, clusterId);
+      const { header, members = [] } = (await this.#groupAt(address)) ?? {};
+      const theirs = header?.clusterId ?? 0n;
+      if (theirs === 0n) return;
+      if (theirs !== clusterId) throw otherCluster(address, theirs, clusterId);
+      if (memberIds === undefined || members.length === 0) return;
+      if (!members.some(({ memberId }) => memberIds.includes(Number(memberId))))
+        throw copiedDirectory(`the cluster at ${address} has the same id, but other PD members`);
     });
     await Promise.all(checks);
+  }
+
+  /** Rejects with ConfigError if the node of this directory has not moved, but still runs at its former address. */
+  async refuseIfRunningAt(formerAddress: string, clusterId: bigint): Promise<void> {
+    if (formerAddress === this.#self.address) return;
+    if ((await this.#groupAt(formerAddress))?.header?.clusterId === clusterId)
+      throw copiedDirectory(`a node of this cluster still runs at its former address ${formerAddress}`);
+  }
+
+  #groupAt(address: string): Promise<pdpb.GetMembersResponse | undefined> {
+    return membersAt(address, this.#links, CHECK_TIMEOUT_MS).catch(recoverWith(() => undefined));
   }
 
   async #retry<T>(attempt: () => Promise<T>): Promise<T> {

@@ -118,13 +118,18 @@ async function enterCluster(
       peers,
     });
   const intent = planStart(config, state);
-  if (intent.clusterId !== undefined) await discovery.refuseOtherClusters(config.node.join, intent.clusterId);
-  else if (intent.kind === 'join') await record(intent);
+  const others = config.node.join.filter((address) => address !== server.reachedAt);
+  if (intent.clusterId !== undefined) {
+    await discovery.refuseOtherClusters(others, intent.clusterId, intent.kind === 'grow' ? [] : undefined);
+    if (state.record !== undefined && intent.peers.length > 0)
+      await discovery.refuseIfRunningAt(state.record.address, intent.clusterId);
+  } else if (intent.kind === 'join') await record(intent);
   const plan = await discovery.confirm(intent);
   if (state.pd !== 'none' || plan.kind === 'create') await membership.openMember();
   const clusterId = plan.clusterId ?? membership.member?.clusterId;
-  if (plan.clusterId === undefined && clusterId !== undefined)
-    await discovery.refuseOtherClusters(config.node.join, clusterId);
+  const memberIds = membership.members.map(({ memberId }) => memberId);
+  if (clusterId !== undefined && memberIds.length > 0)
+    await discovery.refuseOtherClusters(others, clusterId, memberIds);
   if (plan.kind !== 'resume') await record({ ...plan, clusterId });
   return { ...plan, clusterId };
 }
@@ -169,7 +174,9 @@ export async function openNode(env: Env, given: Config, log: Logger, memory: Mem
     const address = await server.listen(opened);
     const { clusterId, peers } = await enterCluster(server, discovery, membership, state);
     const own = membership.member === undefined ? [] : [reachedAt];
-    const endpoints = [...new Set([...own, ...peers, ...config.node.join, reachedAt])];
+    // The only PD member needs no other address, and one that did not respond to the checks may lead to another PD.
+    const named = membership.members.length === 1 && peers.length === 0 ? [] : config.node.join;
+    const endpoints = [...new Set([...own, ...peers, ...named, reachedAt])];
     const store = await openStorePart(
       server,
       { directory, claimed, endpoints, clusterId, ownMember: membership },

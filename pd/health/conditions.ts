@@ -11,7 +11,7 @@ export const CONDITIONS = {
   'pd-unavailable': {
     severity: 'unavailable',
     remedy:
-      'Start a majority of the PD members, and check the network. If their data is lost, rebuild PD with `shoal pd --recover-from`.',
+      'Start a majority of the PD members, and check the network and the TLS flags. If their data is lost, rebuild PD with `shoal pd --recover-from`.',
   },
   'pd-wrong-cluster': {
     severity: 'unavailable',

@@ -1,13 +1,14 @@
 /** Tests the mistakes and accidents of joining a cluster, with real nodes. */
 
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
+import { cpSync, existsSync } from 'node:fs';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { flagsFor, prepareCertificates } from '../../../cli/playground/certificates.ts';
 import { openSites } from './node-sites.ts';
 
 const ROLES = 'SELECT COUNT(*) FROM information_schema.cluster_info';
+const STORES = 'SELECT address FROM information_schema.tikv_store_status ORDER BY store_id';
 
 test('a node that cannot join names the cause, and changes neither the cluster nor its own data', async (context) => {
   const [a, b, c, unused] = await openSites(context);
@@ -34,6 +35,30 @@ test('a node that cannot join names the cause, and changes neither the cluster n
   }
   await c.server().fails(/belongs to a node of a cluster/);
   assert.deepEqual(await a.column(ROLES), [4]);
+});
+
+test('a copy of a data directory cannot join the cluster of its original', async (context) => {
+  const [a, copy] = await openSites(context);
+  await a.server().ready();
+  await a.end('SIGTERM');
+  cpSync(a.directory, copy.directory, { recursive: true });
+  await a.node().ready();
+  await copy.node('--join', `${a.address},${copy.address}`).fails(/is a copy .* other PD members/);
+  assert.ok(!existsSync(`${copy.directory}/NODE`));
+  await copy.node().ready();
+  await copy.end('SIGTERM');
+  await copy.node('--join', a.address).fails(/is a copy .* other PD members/);
+  assert.deepEqual(await a.column(STORES), [a.address]);
+});
+
+test('a copy of a node without a PD member cannot take the place of its running original', async (context) => {
+  const [a, b, copy] = await openSites(context);
+  await Promise.all([a.node().ready(), b.node('--join', a.address).ready()]);
+  await b.end('SIGTERM');
+  cpSync(b.directory, copy.directory, { recursive: true, filter: (path) => path !== `${b.directory}/pd` });
+  await b.node().ready();
+  await copy.node().fails(/is a copy .* still runs at its former address/);
+  assert.deepEqual(await a.column(STORES), [a.address, b.address]);
 });
 
 test('a node that is killed at each step of joining resumes without --join', async (context) => {
