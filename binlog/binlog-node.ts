@@ -254,8 +254,10 @@ export class BinlogNode implements BinaryLog {
         }
       } catch (error) {
         if (this.#isClosed) return;
-        if (!this.#hasLostHistory) this.#options.logger.error({ err: error }, 'failed to write the binlog; will retry');
+        // Every node that joins late is outrun. The next attempt logs whether it could copy the files or has to stop.
         if (error instanceof LogOutrun) this.#outrun = error;
+        else if (!this.#hasLostHistory)
+          this.#options.logger.error({ err: error }, 'failed to write the binlog; will retry');
         await this.#pause();
       }
       if (!this.#isClosed) this.#opening = this.#open();

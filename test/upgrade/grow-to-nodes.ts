@@ -120,6 +120,7 @@ test('an old server grows to three nodes, loses the first, and keeps every ackno
   for (const run of [b, c].map((site) => site.node('--join', a.address, ...tls))) {
     await run.ready();
     await run.prints(/copied the missing files/);
+    assert.doesNotMatch(run.output, /failed to write the binlog/);
   }
   await untilReplicated([a, b, c]);
   await follow(b);
