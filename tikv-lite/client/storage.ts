@@ -302,7 +302,7 @@ export interface Reader {
 
 export interface DagSelect {
   readonly dag: DagRequest;
-  /** Disjoint ranges of user keys, read in this order. */
+  /** Disjoint ranges of user keys. A reverse scan begins with the last one. */
   readonly ranges: readonly KeyRange[];
   /** Values of the DAG's parameters by index. */
   readonly parameters: readonly Datum[];

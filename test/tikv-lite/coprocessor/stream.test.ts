@@ -13,7 +13,7 @@ import {
 } from '../../../engine/index.ts';
 import { DagEvaluation } from '../../../tikv-lite/coprocessor/dag-evaluation.ts';
 import { MAX_PAGE_ROWS } from '../../../tikv-lite/coprocessor/limits.ts';
-import type { DagExecutor, DagRequest, DagSelect } from '../../../tikv-lite/index.ts';
+import { type DagExecutor, type DagRequest, type DagSelect, LocalDagStream } from '../../../tikv-lite/index.ts';
 import { column, table as tableOf } from '../../engine/encoding/fixtures.ts';
 import { type Cluster, openCluster } from '../client/cluster.ts';
 
@@ -85,6 +85,19 @@ test('rows of all regions come in key order, or in reverse', async () => {
   const wanted = [...all.slice(10, 12), ...all.slice(499, 502), ...all.slice(2990)];
   assert.deepEqual(await rowsOf(cluster, selecting([], false, ranges)), wanted);
   assert.deepEqual(await rowsOf(cluster, selecting([], true, ranges)), wanted.toReversed());
+});
+
+test('rows that were read from the cache come in the order of a scan, also over several ranges in reverse', async () => {
+  const cluster = await openFilled();
+  const ranges = [10, 20].map((row) => ({ start: keyAt(row), end: keyAt(row + 2) }));
+  const known = [10, 11, 20, 21].map((row) => ({ key: keyAt(row), value: encoder.encode([row % 10], zone) }));
+  const read = () => assert.fail('the rows are not read again');
+  for (const reverse of [false, true]) {
+    const request = selecting([], reverse, ranges);
+    const batch = (await new LocalDagStream({ scan: read, batchGet: read }, request, known).next())!;
+    const rows = Array.from({ length: batch.length }, (_, at) => batch.columns.map(({ values }) => values[at]));
+    assert.deepEqual(rows, await rowsOf(cluster, request));
+  }
 });
 
 test('partial counts add up; regions without rows answer nothing', async () => {
