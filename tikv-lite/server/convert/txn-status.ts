@@ -22,13 +22,14 @@ export function txnStatusToProto(status: TxnStatus): kvrpcpb.CheckTxnStatusRespo
   const action = ACTIONS[status.action];
   if (status.kind !== 'alive') return { lockTtl: 0n, commitVersion: 0n, action };
   const { lock } = status;
-  return { lockTtl: BigInt(lock.ttlMs), commitVersion: 0n, action, lockInfo: lockInfoToProto(lock) };
+  // A TTL of 0 means a rollback, but an expired lock of an async commit may belong to a committed transaction.
+  return { lockTtl: BigInt(Math.max(1, lock.ttlMs)), commitVersion: 0n, action, lockInfo: lockInfoToProto(lock) };
 }
 
 /** `primary` and `lockTs` are those of the request, for stores that do not send the lock. */
 export function txnStatusFromProto(reply: kvrpcpb.CheckTxnStatusResponse, primary: Key, lockTs: Ts): TxnStatus {
   if (reply.commitVersion > 0n) return { kind: 'committed', commitTs: reply.commitVersion as Ts };
-  if (reply.lockTtl > 0n) {
+  if (reply.lockTtl > 0n || reply.lockInfo !== undefined) {
     const isPushed = reply.action === kvrpcpb.Action.MinCommitTSPushed;
     const lock = reply.lockInfo === undefined ? bareLock(reply, primary, lockTs) : lockInfoFromProto(reply.lockInfo);
     return { kind: 'alive', action: isPushed ? 'min-commit-ts-pushed' : 'no-action', lock };
