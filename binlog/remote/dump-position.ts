@@ -18,6 +18,7 @@ export class DumpPosition {
   #events = 0;
   /** True while a resumed dump is sending its initial events, which the client already has. */
   #isRepeating = false;
+  #hasDescription = false;
 
   constructor(request: DumpRequest) {
     this.#request = request;
@@ -33,8 +34,15 @@ export class DumpPosition {
    */
   next(purged: GtidSet): DumpRequest {
     const { gtids } = this.#request;
-    this.#isRepeating = this.#position > MAGIC.length;
-    return { ...this.#request, file: this.#file, position: this.#position, gtids: gtids?.union(purged) };
+    this.#isRepeating = this.#hasDescription && this.#position > MAGIC.length;
+    const place = { file: this.#file, position: this.#position, gtids: gtids?.union(purged) };
+    return { ...this.#request, ...place, checksum: this.#checksum };
+  }
+
+  /** A client that asked for NONE expects checksums once a format description has announced them. */
+  get #checksum(): DumpRequest['checksum'] {
+    const { checksum } = this.#request;
+    return checksum !== undefined && this.#hasDescription ? 'CRC32' : checksum;
   }
 
   /** Records an event as sent and returns true, unless the client already has it. */
@@ -45,15 +53,14 @@ export class DumpPosition {
       this.#isRepeating = type === EVENT.rotate;
       return false;
     }
+    if (type === EVENT.formatDescription) this.#hasDescription = true;
     if (type === EVENT.rotate) this.#rotate(event);
     else this.#moveTo(event.readUInt32LE(END_AT));
     return true;
   }
 
   #rotate(event: Buffer): void {
-    // Before the first format description, events have checksums only if the client asked for CRC32.
-    const { checksum } = this.#request;
-    const hasChecksum = this.#file !== '' ? checksum !== undefined : checksum === 'CRC32';
+    const hasChecksum = this.#checksum === 'CRC32';
     this.#file = event.toString('latin1', ROTATE_NAME_AT, event.length - (hasChecksum ? CHECKSUM_BYTES : 0));
     this.#position = Number(event.readBigUInt64LE(HEADER_BYTES));
   }
