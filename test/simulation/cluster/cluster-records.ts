@@ -18,7 +18,7 @@ export function clusterRecords(cluster: ClusterWorld): Records {
     if (store.life === undefined) continue;
     for (const peer of store.peers) if (store.isSettled(peer)) replicas.push({ store, peer });
   }
-  replicas.sort((a, b) => compareStarts(a, b) || b.peer.appliedIndex - a.peer.appliedIndex);
+  replicas.sort((a, b) => compareStarts(a, b) || newestFirst(a.peer, b.peer));
   const chosen: Replica[] = [];
   for (const replica of replicas) {
     const before = chosen.at(-1)?.peer.regionRange;
@@ -28,6 +28,11 @@ export function clusterRecords(cluster: ClusterWorld): Records {
   return {
     pairs: (family): readonly KvPair[] => chosen.flatMap(({ store, peer }) => store.pairs(peer, family)),
   };
+}
+
+/** A removed replica may have missed a split, and its log index cannot be compared with that of the new region. */
+function newestFirst(a: Peer, b: Peer): number {
+  return b.epoch.version - a.epoch.version || b.appliedIndex - a.appliedIndex;
 }
 
 function compareStarts(a: Replica, b: Replica): number {
