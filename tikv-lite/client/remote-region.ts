@@ -125,7 +125,7 @@ export class RemoteRegion implements RegionService {
     return this.#call('coprocessor', args, LONG_TIMEOUT_MS);
   }
 
-  reserveCommit(...args: RegionArguments<'reserveCommit'>) {
+  reserveCommit(...args: RegionArguments<'reserveCommit'>): ValueOrPromise<Ts> {
     return this.#call('reserveCommit', args);
   }
 
