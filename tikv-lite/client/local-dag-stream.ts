@@ -3,17 +3,10 @@
  * transaction has buffered writes, for those that a store has refused, and for a few rows that this process has cached.
  */
 
-import {
-  bytesOfPairs,
-  chain,
-  isPromise,
-  type KeyRange,
-  type KvPair,
-  nextKey,
-  type ValueOrPromise,
-} from '../../base/index.ts';
+import { bytesOfPairs, chain, isPromise, type KeyRange, type KvPair, type ValueOrPromise } from '../../base/index.ts';
 import type { Batch, Operator } from '../../engine/index.ts';
 import { compileDag, type PairSource } from '../coprocessor/compile-dag.ts';
+import { isSingleKey } from '../kv/key-tree.ts';
 import { KeyListScanner } from './key-list-scanner.ts';
 import type { DagSelect, DagStream, Reader, Scanner } from './storage.ts';
 
@@ -46,7 +39,7 @@ export class LocalDagStream implements DagStream {
 }
 
 function scannerOf(reader: Pick<Reader, 'scan' | 'batchGet'>, ranges: readonly KeyRange[], reverse: boolean): Scanner {
-  const areKeys = ranges.length > 1 && !reverse && ranges.every(({ start, end }) => end === nextKey(start));
+  const areKeys = ranges.length > 1 && !reverse && ranges.every(isSingleKey);
   return areKeys ? new KeyListScanner(reader, ranges) : new RangesSource(reader, ranges, reverse);
 }
 

@@ -4,9 +4,9 @@
  * changes, so the cache needs no invalidation. The oldest entries are evicted when it is full.
  */
 
-import { type Key, type KeyRange, nextKey, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import type { Key, KeyRange, Ts, ValueOrPromise } from '../../base/index.ts';
 import type { EntryLayout } from '../../engine/index.ts';
-import { rangeContains } from '../kv/key-tree.ts';
+import { isSingleKey, rangeContains } from '../kv/key-tree.ts';
 import type { ReadTs, ScanPage } from '../mvcc/read.ts';
 import type { RegionService } from '../txn/region-service.ts';
 import type { RangesScan, ScanRangesRequest } from '../txn/scan-ranges.ts';
@@ -101,7 +101,7 @@ export class PrefetchedReads implements Prefetcher {
     lookup: EntryLayout | undefined,
     scan?: RangesScan,
   ): Promise<unknown> | undefined {
-    const isKey = range.end === nextKey(range.start);
+    const isKey = isSingleKey(range);
     const known = isKey ? this.value(range.start) : this.page(range, reverse);
     if (known !== undefined || !this.hasRanges) return undefined;
     return this.ranges([range], limit, reverse, lookup, scan).then(([page]) => {
