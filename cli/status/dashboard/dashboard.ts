@@ -120,7 +120,7 @@ export class Dashboard {
   /** `problem` returns the reason why the health check fails, if it does. */
   mount(app: Hono, problem: () => Promise<string | undefined>): void {
     const route = (method: 'GET' | 'POST', path: string, handle: Handler<Response>): void => {
-      app.on(method, path, bodyLimit({ maxSize: MAX_BODY_BYTES }), async (context) => {
+      app.on(method, path, bodyLimit({ maxSize: MAX_BODY_BYTES, onError: refuseLargeBody }), async (context) => {
         for (const [name, value] of Object.entries(HEADERS)) context.header(name, value);
         try {
           return await handle(context, await this.#visitors.admit(context));
@@ -260,4 +260,14 @@ export class Dashboard {
     this.#activity.expire();
     return context.redirect('/', 303);
   }
+}
+
+/**
+ * The HTTP server drops a connection whose request was not read to its end, so the client must not reuse it. The body is
+ * discarded first where possible, because a client that is still sending would see a reset instead of the response.
+ */
+async function refuseLargeBody(context: Context): Promise<Response> {
+  const { body } = context.req.raw;
+  if (body?.locked === false) await body.pipeTo(new WritableStream()).catch(reportIfBug);
+  return context.text('Payload Too Large', 413, { Connection: 'close' });
 }

@@ -128,8 +128,12 @@ test('requests and results are bounded', () =>
     const script = await root.act('query', { sql: `${'DO 1; '.repeat(30)} SELECT x'00ff'` });
     assert.deepEqual([script.omittedResults, script.results.at(-1)?.rows], [11, [['0x00ff']]]);
     assert.equal((await root.post('query', { sql: 1 })).status, 400);
-    assert.equal((await root.post('query', { sql: ' '.repeat(1 << 20) })).status, 413);
   }));
+
+test('a request that is too large gets 413, and its connection is not offered for reuse', async () => {
+  const { status, headers } = await visitor.post('query', { sql: ' '.repeat(4 << 20) });
+  assert.deepEqual([status, headers.get('connection')], [413, 'close']);
+});
 
 test('the number of logins is bounded', async () => {
   const logins = await Promise.allSettled(
