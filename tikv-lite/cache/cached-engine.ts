@@ -15,10 +15,11 @@ import type {
   WriteOptions,
 } from '../kv/kv-engine.ts';
 import { mergePage, type PendingPair, TOMBSTONE } from '../kv/merge-scan.ts';
-import type { PackedPage } from '../kv/packed-pairs.ts';
+import type { PackedPage, PackedPairs } from '../kv/packed-pairs.ts';
 import type { SortedBatch } from '../kv/sorted-batch.ts';
 import { TombstoneRanges } from '../kv/tombstone-ranges.ts';
 import { AbsentKeyFilter } from './absent-key-filter.ts';
+import type { Gathered } from './entries.ts';
 import { RangeCache, UNKNOWN } from './range-cache.ts';
 
 export interface CachedEngineOptions {
@@ -114,12 +115,20 @@ export class CachedEngine implements KvEngine, KvCache {
   }
 
   get(key: Key): Uint8Array | undefined {
-    if (!rangeContains(this.#range, key)) return this.#inner.get(key);
-    const cached = this.#cache.lookup(key);
+    return rangeContains(this.#range, key) ? this.#readThrough('', key) : this.#inner.get(key);
+  }
+
+  getPrefixed(prefix: string, key: Key): Uint8Array | undefined {
+    return this.#isCachedFamily(prefix) ? this.#readThrough(prefix, key) : this.#inner.get((prefix + key) as Key);
+  }
+
+  #readThrough(prefix: string, suffix: Key): Uint8Array | undefined {
+    const cached = this.#cache.lookup(suffix, prefix);
     if (cached !== UNKNOWN) {
       this.#hits++;
       return cached;
     }
+    const key = (prefix + suffix) as Key;
     this.#misses++;
     const value = this.#inner.get(key);
     if (this.#skipsFill()) return value;
@@ -201,13 +210,25 @@ export class CachedEngine implements KvEngine, KvCache {
   }
 
   scanCached(prefix: string, ranges: readonly KeyRange[], limit: number): readonly KvPair[] | undefined {
+    const known = this.#gatherAll(prefix, ranges, limit);
+    if (known !== undefined) this.#hits += ranges.length;
+    return known?.toPairs();
+  }
+
+  packCached(prefix: string, ranges: readonly KeyRange[], limit: number): PackedPairs | undefined {
+    const known = this.#gatherAll(prefix, ranges, limit);
+    if (known === undefined || known.count < FEWEST_PACKED_PAIRS || known.hasLong) return undefined;
+    this.#hits += ranges.length;
+    return known.toPacked();
+  }
+
+  #gatherAll(prefix: string, ranges: readonly KeyRange[], limit: number): Gathered | undefined {
     if (!this.#isCachedFamily(prefix)) return undefined;
     const known = this.#cache.nothingGathered();
     for (const range of ranges) {
       if (!this.#cache.gather(prefix, range, known, limit + 1) || known.count > limit) return undefined;
     }
-    this.#hits += ranges.length;
-    return known.toPairs();
+    return known;
   }
 
   getCached(prefix: string, keys: readonly Key[]): readonly KvPair[] | undefined {

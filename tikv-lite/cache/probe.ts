@@ -12,7 +12,7 @@ export const LONGEST_KEY_BYTES = 1024;
 const COMPARED_BYTES = LONGEST_KEY_BYTES + 1;
 
 /** Longer keys are copied with a native call. */
-const SHORT_KEY = 16;
+const SHORT_KEY = 24;
 
 /** A probe is reused for one key after another. */
 export class Probe {

@@ -4,9 +4,10 @@
  */
 
 import { bytesOfPairs, chain, isPromise, type KeyRange, type KvPair, type ValueOrPromise } from '../../base/index.ts';
-import type { Batch, Operator } from '../../engine/index.ts';
-import { compileDag, type PairSource } from '../coprocessor/compile-dag.ts';
+import { type Batch, bytesOfPacked, type Operator } from '../../engine/index.ts';
+import { compileDag, type PairSource, type SourcePage } from '../coprocessor/compile-dag.ts';
 import { isSingleKey } from '../kv/key-tree.ts';
+import { PackedPairs } from '../kv/packed-pairs.ts';
 import { KeyListScanner } from './key-list-scanner.ts';
 import type { DagSelect, DagStream, Reader, Scanner } from './storage.ts';
 
@@ -15,13 +16,14 @@ export class LocalDagStream implements DagStream {
   #isOpen = false;
 
   /** `known` has all pairs of the request's ranges in ascending order, if the caller has read them already. */
-  constructor(reader: Pick<Reader, 'scan' | 'batchGet'>, request: DagSelect, known?: readonly KvPair[]) {
+  constructor(reader: Pick<Reader, 'scan' | 'batchGet'>, request: DagSelect, known?: SourcePage) {
     const { dag, ranges, evaluation } = request;
     const { reverse } = dag.scan;
-    const source = known === undefined ? scannerOf(reader, ranges, reverse) : listScanner(known, reverse);
-    const counted = (pairs: readonly KvPair[]): readonly KvPair[] => {
-      request.examined?.(pairs.length, bytesOfPairs(pairs));
-      return pairs;
+    const source: PairSource = known === undefined ? scannerOf(reader, ranges, reverse) : pageSource(known, reverse);
+    const counted = (page: SourcePage): SourcePage => {
+      if (page instanceof PackedPairs) request.examined?.(page.count, bytesOfPacked(page));
+      else request.examined?.(page.length, bytesOfPairs(page));
+      return page;
     };
     const next: PairSource['next'] = (maxPairs) => chain(source.next(maxPairs), counted);
     this.#operator = compileDag(dag).make({ next, close: () => source.close() }, evaluation);
@@ -43,8 +45,10 @@ function scannerOf(reader: Pick<Reader, 'scan' | 'batchGet'>, ranges: readonly K
   return areKeys ? new KeyListScanner(reader, ranges) : new RangesSource(reader, ranges, reverse);
 }
 
-function listScanner(pairs: readonly KvPair[], reverse: boolean): Scanner {
-  const rest = reverse ? pairs.toReversed() : [...pairs];
+function pageSource(page: SourcePage, reverse: boolean): PairSource {
+  // Decoding releases a packed page, which leaves it empty.
+  if (page instanceof PackedPairs) return { next: () => (page.count > 0 ? page : []), close: () => page.release() };
+  const rest = reverse ? page.toReversed() : [...page];
   return { next: (maxPairs) => rest.splice(0, maxPairs), close: () => {} };
 }
 

@@ -19,6 +19,7 @@ import {
   type YieldPoint,
 } from '../../base/index.ts';
 import { type PackedRows, recordRange } from '../../engine/index.ts';
+import type { SourcePage } from '../coprocessor/compile-dag.ts';
 import type { CoprocessorReply, TikvDag } from '../coprocessor/request.ts';
 import { clip, rangeContains } from '../kv/key-tree.ts';
 import type { LockInfo } from '../mvcc/lock.ts';
@@ -325,7 +326,7 @@ export class SnapshotReader implements Snapshot {
   select(request: DagSelect): DagStream | undefined {
     const { garbage, isTikv, tikvDialect, pushdown } = this.#context;
     garbage.require(this.#at.ts);
-    const cached = this.scanCached(request.ranges, MAX_CACHED_DAG_PAIRS);
+    const cached = this.#cachedInput(request);
     if (cached !== undefined) return new LocalDagStream(this, request, cached);
     const evaluate = (ranges: readonly KeyRange[]): DagStream => {
       pushdown.fallback++;
@@ -341,6 +342,18 @@ export class SnapshotReader implements Snapshot {
       examined: (rows, bytes) => request.examined?.(rows, bytes),
     };
     return new RegionDagStream(request.dag, request.ranges, regions, translated);
+  }
+
+  /** A packed page is decoded whole and in ascending order, which does not suit a LIMIT or a reverse scan. */
+  #cachedInput({ dag, ranges }: DagSelect): SourcePage | undefined {
+    const [first] = ranges;
+    if (first === undefined) return [];
+    return this.#askAtOnce(first.start, ({ range: bounds, shortcuts }) => {
+      if (shortcuts === undefined || !ranges.every((range) => holds(bounds, range))) return undefined;
+      const mayPack = !dag.scan.reverse && dag.executors.every(({ kind }) => kind !== 'limit');
+      const packed = mayPack ? shortcuts.packCached(ranges, this.#at, MAX_CACHED_DAG_PAIRS) : undefined;
+      return packed ?? shortcuts.scanCached(ranges, this.#at, MAX_CACHED_DAG_PAIRS);
+    });
   }
 
   /** Requests one page from the first region in scan order, and returns it with the remaining ranges. */

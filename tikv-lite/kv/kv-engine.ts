@@ -11,7 +11,7 @@
  */
 
 import type { Key, KeyRange, KvPair, ValueOrPromise } from '../../base/index.ts';
-import type { PackedPage } from './packed-pairs.ts';
+import type { PackedPage, PackedPairs } from './packed-pairs.ts';
 import type { SortedBatch } from './sorted-batch.ts';
 import type { TombstoneRanges } from './tombstone-ranges.ts';
 
@@ -29,6 +29,8 @@ export interface WriteOptions {
    * promise rejects, and `recover` writes it.
    */
   readonly keep?: boolean;
+  /** No request waits for the promise, so the engine may delay the write to batch it with later ones. */
+  readonly isBackground?: boolean;
 }
 
 /** Reads an engine or a snapshot of it. Callers must not modify the bytes that it returns. */
@@ -53,10 +55,14 @@ export interface KvReader {
 
 /** Reads that only an engine with a range cache offers. */
 export interface KvCache {
+  /** Like `get` for `prefix + key`, but a cache hit does not build that key. */
+  getPrefixed(prefix: string, key: Key): Uint8Array | undefined;
   /** Like `get`, for a read before a write. It does not cache the absence of a key, nor any key of a large batch. */
   peek(key: Key, isOneOfMany: boolean): Uint8Array | undefined;
   /** Returns the pairs of several ranges below `prefix`, or undefined if they are not all cached or exceed `limit`. */
   scanCached(prefix: string, ranges: readonly KeyRange[], limit: number): readonly KvPair[] | undefined;
+  /** Like `scanCached`, into one buffer. Also returns undefined if the pairs are too few or too long for that to pay. */
+  packCached(prefix: string, ranges: readonly KeyRange[], limit: number): PackedPairs | undefined;
   /** Returns the pairs of the keys that exist, in the order of `keys`, or undefined if they are not all cached. */
   getCached(prefix: string, keys: readonly Key[]): readonly KvPair[] | undefined;
   /**

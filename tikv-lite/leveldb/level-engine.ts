@@ -55,8 +55,8 @@ export interface LevelEngineOptions extends LevelReaderOptions {
 }
 
 const WRITE_BUFFER_BYTES = 32 << 20;
-/** How long small unsynced writes wait to be batched with others. They are already durable in the Raft log. */
-const LINGER_MS = 20;
+/** How long small background writes wait to be batched with others. They are already durable in the Raft log. */
+const LINGER_MS = 250;
 const LINGER_MAX_BYTES = 256 << 10;
 /** A larger memtable is flushed before a range is destroyed. */
 const MAX_MEMTABLE_AT_DESTROY_BYTES = 8 << 20;
@@ -85,7 +85,7 @@ export class LevelEngine implements KvEngine {
   #failure: DiskError | undefined;
   readonly #reader: LevelReader;
   readonly #queue = new WriteQueue();
-  #isLingering = false;
+  #linger: TimerHandle | undefined;
   readonly #deferredWrites: DeferredBulkWrites;
   readonly #flushes = new Set<Promise<void>>();
   readonly #unlinks: DeferredUnlink;
@@ -200,11 +200,12 @@ export class LevelEngine implements KvEngine {
       return Promise.reject(this.#refusal());
     }
     if (operations.length === 0) return Promise.resolve();
-    const { done } = this.#queue.add(memtable, operations, options.sync);
+    const batch = this.#queue.add(memtable, operations, options.sync);
+    if (options.isBackground !== true) batch.isAwaited = true;
     if (operations[0]!.kind === 'run' && this.#options.shortcuts !== false) this.#deferredWrites.noteRun();
     if (options.sync) this.#deferredWrites.release();
     this.#pumpSoon();
-    return done;
+    return batch.done;
   }
 
   flush(): Promise<void> {
@@ -321,6 +322,7 @@ export class LevelEngine implements KvEngine {
       this.#reader.freeze();
       await this.#writtenSoFar().catch(reportIfBug);
     }
+    this.#linger?.cancel();
     this.#compaction?.cancel();
     this.#state = 'closed';
     if (!this.#queue.isInFlight) this.#queue.fail(this.#refusal());
@@ -335,12 +337,13 @@ export class LevelEngine implements KvEngine {
   async #writtenSoFar(): Promise<void> {
     const newest = this.#queue.newest;
     if (newest === undefined) return;
+    newest.isAwaited = true;
     this.#deferredWrites.release();
     this.#pump();
     await newest.done;
   }
 
-  /** Flushes a full memtable. Delays small unsynced writes briefly, as long as further writes can join their batch. */
+  /** Flushes a full memtable. Delays small background writes briefly, as long as further writes can join their batch. */
   #pumpSoon(): void {
     const { memtables } = this.#reader;
     const isFull = memtables[0]!.sizeBytes >= this.#writeBufferBytes;
@@ -348,14 +351,12 @@ export class LevelEngine implements KvEngine {
     const { waiting } = this.#queue;
     if (waiting === undefined || this.#deferredWrites.holds(this.#queue)) return;
     const isClosed = waiting !== this.#queue.newest || waiting.memtable !== this.#reader.memtables[0];
-    if (waiting.sync || isClosed || waiting.sizeBytes >= LINGER_MAX_BYTES) {
+    if (waiting.isAwaited || isClosed || waiting.sizeBytes >= LINGER_MAX_BYTES) {
       this.#pump();
       return;
     }
-    if (this.#isLingering) return;
-    this.#isLingering = true;
-    this.#options.timers.after(LINGER_MS, () => {
-      this.#isLingering = false;
+    this.#linger ??= this.#options.timers.after(LINGER_MS, () => {
+      this.#linger = undefined;
       this.#pump();
     });
   }

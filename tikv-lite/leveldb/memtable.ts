@@ -4,6 +4,9 @@
  * Entries are only appended, and their numbers ascend. An entry links to the older entry of the same key, so the number
  * of entries is all that a snapshot needs. Keys and values live in large buffers outside the JavaScript heap, which never
  * change. The index is a B+ tree with two levels, whose leaves hold the number of each key's newest entry.
+ *
+ * Most of the cost of the index is CPU cache misses. Leaves therefore hold abbreviated keys, and new entries are indexed in
+ * batches, unless a read needs them earlier.
  */
 
 import { type Key, readBinary, viewOf, writeBinary } from '../../base/index.ts';
@@ -18,11 +21,13 @@ const CHUNK_BYTES = 256 << 10;
 const SPARE_BYTES = 4;
 const FIRST_ENTRIES = 1024;
 const LEAF_ENTRIES = 128;
+/** Indexing this many entries takes about a millisecond. */
+const MAX_UNINDEXED_ENTRIES = 512;
 /** Each entry has three links: to its chunk, and to the older and the newer entry of its key. */
 const LINKS = 3;
 const [CHUNK, OLDER, NEWER] = [0, 1, 2];
-/** The places, the links and the slot in a leaf. */
-const ENTRY_BYTES = 4 * (PLACES + LINKS + 2);
+/** The places, the links, and two words in a leaf that is half full. */
+const ENTRY_BYTES = 4 * (PLACES + LINKS + 4);
 
 /** All chunks share one array of places. */
 interface Chunk extends Entries {
@@ -30,9 +35,11 @@ interface Chunk extends Entries {
 }
 
 export interface Leaf {
-  /** A lower bound of its keys, and an exclusive upper bound of the previous leaf's. */
-  readonly firstKey: Key;
   readonly entries: Int32Array;
+  /** For each entry, the four bytes of its key that follow the prefix. */
+  readonly abbreviations: Int32Array;
+  /** The length of the prefix that the leaf's bounds share, and with them every key that can belong to it. */
+  prefixLength: number;
   count: number;
 }
 
@@ -43,11 +50,14 @@ export interface Position {
 }
 
 export class Memtable {
-  readonly leaves: Leaf[] = [{ firstKey: '' as Key, entries: new Int32Array(LEAF_ENTRIES), count: 0 }];
+  readonly #leaves: Leaf[] = [newLeaf()];
+  /** For each leaf, a lower bound of its keys, which is also the exclusive upper bound of the previous leaf's. */
+  readonly #bounds: string[] = [''];
   readonly #chunks: Chunk[] = [];
   #places = new Int32Array(PLACES * FIRST_ENTRIES);
   #links = new Int32Array(LINKS * FIRST_ENTRIES);
   #count = 0;
+  #indexedCount = 0;
   #sizeBytes = 0;
   /** The chunk to which small entries are added, and the bytes that are used in it. */
   #openChunk = -1;
@@ -66,35 +76,48 @@ export class Memtable {
     return this.#sizeBytes;
   }
 
+  get leaves(): readonly Leaf[] {
+    this.#updateIndex();
+    return this.#leaves;
+  }
+
   add(operations: readonly WriteOperation[]): void {
     for (const operation of operations) {
       if (operation.kind === 'run') this.#addSorted(operation);
       else this.#addCopy(operation);
     }
+    if (this.#count - this.#indexedCount >= MAX_UNINDEXED_ENTRIES) this.#updateIndex();
   }
 
   /** Returns the key's newest entry among the first `visible` ones, or NO_ENTRY. `place` holds the bytes of `key`. */
   find(key: Key, place: KeyPlace, visible: number): number {
     const found = this.#found;
     return this.seek(key, place, found)
-      ? this.visibleEntry(this.leaves[found.leaf]!.entries[found.slot]!, visible)
+      ? this.visibleEntry(this.#leaves[found.leaf]!.entries[found.slot]!, visible)
       : NO_ENTRY;
   }
 
   /** Moves `position` behind all smaller keys. Returns whether the key itself is there. */
   seek(key: Key, place: KeyPlace, position: Position): boolean {
-    const { leaves } = this;
+    this.#updateIndex();
+    return this.#search(key, place, position);
+  }
+
+  #search(key: Key, place: KeyPlace, position: Position): boolean {
+    const leaves = this.#leaves;
     let [low, high] = [1, leaves.length];
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (leaves[middle]!.firstKey <= key) low = middle + 1;
+      if (this.#bounds[middle]! <= key) low = middle + 1;
       else high = middle;
     }
     position.leaf = low - 1;
-    const { entries, count } = leaves[low - 1]!;
+    const { entries, abbreviations, prefixLength, count } = leaves[low - 1]!;
+    const abbreviation = abbreviate(place.view, place.keyStart + prefixLength, place.keyEnd);
     for (low = 0, high = count; low < high; ) {
       const middle = (low + high) >>> 1;
-      const order = this.compare(entries[middle]!, place);
+      const other = abbreviations[middle]!;
+      const order = other < abbreviation ? -1 : other > abbreviation ? 1 : this.compare(entries[middle]!, place);
       if (order === 0) {
         position.slot = middle;
         return true;
@@ -115,6 +138,7 @@ export class Memtable {
 
   /** Returns whether one of the first `count` entries replaces this one. */
   isSuperseded(entry: number, count: number): boolean {
+    if (count > this.#indexedCount) this.#updateIndex();
     const newer = this.#links[LINKS * entry + NEWER]!;
     return newer !== NO_ENTRY && newer < count;
   }
@@ -147,7 +171,7 @@ export class Memtable {
     const { bytes } = this.#chunks[chunk]!;
     const keyEnd = keyStart + writeBinary(bytes, keyStart, key);
     if (value !== undefined) bytes.set(value, keyEnd);
-    this.#index(this.#append(chunk, keyStart, keyEnd, value === undefined ? -1 : keyEnd, keyStart + length), key);
+    this.#append(chunk, keyStart, keyEnd, value === undefined ? -1 : keyEnd, keyStart + length);
     this.#sizeBytes += length + ENTRY_BYTES;
   }
 
@@ -155,7 +179,7 @@ export class Memtable {
   #addSorted({ bytes, view, places, count }: SortedBatch): void {
     const chunk = this.#chunks.push({ bytes, view, places: this.#places }) - 1;
     for (let at = 0; at < places.length; at += PLACES)
-      this.#index(this.#append(chunk, places[at]!, places[at + 1]!, places[at + 2]!, places[at + 3]!), undefined);
+      this.#append(chunk, places[at]!, places[at + 1]!, places[at + 2]!, places[at + 3]!);
     this.#sizeBytes += view.byteLength + count * ENTRY_BYTES;
   }
 
@@ -164,7 +188,7 @@ export class Memtable {
     return this.#chunks.push({ bytes, view: viewOf(bytes), places: this.#places }) - 1;
   }
 
-  #append(chunk: number, keyStart: number, keyEnd: number, valueStart: number, valueEnd: number): number {
+  #append(chunk: number, keyStart: number, keyEnd: number, valueStart: number, valueEnd: number): void {
     const entry = this.#count++;
     if (LINKS * entry === this.#links.length) {
       this.#places = doubled(this.#places);
@@ -179,20 +203,23 @@ export class Memtable {
     links[LINKS * entry + CHUNK] = chunk;
     links[LINKS * entry + OLDER] = NO_ENTRY;
     links[LINKS * entry + NEWER] = NO_ENTRY;
-    return entry;
   }
 
-  #index(entry: number, key: Key | undefined): void {
+  #updateIndex(): void {
+    while (this.#indexedCount < this.#count) this.#index(this.#indexedCount++);
+  }
+
+  #index(entry: number): void {
     const place = this.#added;
     place.view = this.chunkOf(entry).view;
     place.keyStart = this.#places[PLACES * entry]!;
     place.keyEnd = this.#places[PLACES * entry + 1]!;
     const position = (this.#hints[place.view.getUint8(place.keyStart)] ??= { leaf: 0, slot: 0 });
-    if (this.#belongsAt(position, place) || !this.seek(key ?? this.keyOf(entry), place, position)) {
+    if (this.#belongsAt(position, place) || !this.#search(this.keyOf(entry), place, position)) {
       this.#insert(position, entry);
       return;
     }
-    const { entries } = this.leaves[position.leaf]!;
+    const { entries } = this.#leaves[position.leaf]!;
     const older = entries[position.slot]!;
     this.#links[LINKS * entry + OLDER] = older;
     this.#links[LINKS * older + NEWER] = entry;
@@ -201,27 +228,76 @@ export class Memtable {
 
   /** Returns whether the key is new and belongs at a position that may be outdated. */
   #belongsAt({ leaf, slot }: Position, key: KeyPlace): boolean {
-    const { entries, count } = this.leaves[leaf]!;
+    const { entries, count } = this.#leaves[leaf]!;
     if (slot === 0 || slot > count) return false;
-    const next = slot < count ? entries[slot] : this.leaves[leaf + 1]?.entries[0];
+    const next = slot < count ? entries[slot] : this.#leaves[leaf + 1]?.entries[0];
     return (next === undefined || this.compare(next, key) > 0) && this.compare(entries[slot - 1]!, key) < 0;
   }
 
   /** Leaves `position` behind the new entry. */
   #insert(position: Position, entry: number): void {
-    const leaf = this.leaves[position.leaf]!;
-    const { entries } = leaf;
-    if (position.slot < leaf.count) entries.copyWithin(position.slot + 1, position.slot, leaf.count);
+    const leaf = this.#leaves[position.leaf]!;
+    const { entries, abbreviations } = leaf;
+    for (let slot = leaf.count; slot > position.slot; slot--) {
+      entries[slot] = entries[slot - 1]!;
+      abbreviations[slot] = abbreviations[slot - 1]!;
+    }
+    abbreviations[position.slot] = this.#abbreviationOf(entry, leaf.prefixLength);
     entries[position.slot++] = entry;
     if (++leaf.count < LEAF_ENTRIES) return;
-    leaf.count = LEAF_ENTRIES / 2;
-    const upper = new Int32Array(LEAF_ENTRIES);
-    upper.set(entries.subarray(leaf.count));
-    this.leaves.splice(position.leaf + 1, 0, { firstKey: this.keyOf(upper[0]!), entries: upper, count: leaf.count });
+    this.#split(position.leaf);
     if (position.slot <= leaf.count) return;
     position.leaf++;
     position.slot -= leaf.count;
   }
+
+  #split(at: number): void {
+    const lower = this.#leaves[at]!;
+    const half = LEAF_ENTRIES / 2;
+    const upper = newLeaf();
+    upper.entries.set(lower.entries.subarray(half));
+    upper.abbreviations.set(lower.abbreviations.subarray(half));
+    upper.prefixLength = lower.prefixLength;
+    upper.count = half;
+    lower.count = half;
+    this.#leaves.splice(at + 1, 0, upper);
+    this.#bounds.splice(at + 1, 0, this.keyOf(upper.entries[0]!));
+    this.#extendPrefix(at);
+    this.#extendPrefix(at + 1);
+  }
+
+  #extendPrefix(at: number): void {
+    const leaf = this.#leaves[at]!;
+    const [lowerBound, upperBound] = [this.#bounds[at]!, this.#bounds[at + 1] ?? ''];
+    let length = leaf.prefixLength;
+    while (length < upperBound.length && lowerBound[length] === upperBound[length]) length++;
+    if (length === leaf.prefixLength) return;
+    leaf.prefixLength = length;
+    for (let slot = 0; slot < leaf.count; slot++)
+      leaf.abbreviations[slot] = this.#abbreviationOf(leaf.entries[slot]!, length);
+  }
+
+  #abbreviationOf(entry: number, prefixLength: number): number {
+    const at = PLACES * entry;
+    return abbreviate(this.chunkOf(entry).view, this.#places[at]! + prefixLength, this.#places[at + 1]!);
+  }
+}
+
+function newLeaf(): Leaf {
+  const words = new Int32Array(2 * LEAF_ENTRIES);
+  return {
+    entries: words.subarray(0, LEAF_ENTRIES),
+    abbreviations: words.subarray(LEAF_ENTRIES),
+    prefixLength: 0,
+    count: 0,
+  };
+}
+
+/** Returns four bytes, padded with zeros, as a signed number that sorts as they do. */
+function abbreviate(view: DataView, start: number, end: number): number {
+  let word = 0;
+  for (let at = start; at < start + 4; at++) word = (word << 8) | (at < end ? view.getUint8(at) : 0);
+  return word ^ (1 << 31);
 }
 
 function doubled(numbers: Int32Array): Int32Array<ArrayBuffer> {

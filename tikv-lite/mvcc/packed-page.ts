@@ -43,8 +43,31 @@ function committedRows(
   range: KeyRange,
   at: ReadTs,
 ): ValueOrPromise<PackedScanPage> {
-  const { bytes, places, count } = pairs;
   const rest = next === undefined ? undefined : { start: plainUserKey(next), end: range.end };
+  const newer = keepVisible(pairs, at);
+  if (newer === undefined) return { rows: pairs, rest };
+  return chain(valuesAt(kv, newer, at), (older) => {
+    replaceNewer(pairs, older);
+    return { rows: pairs, rest };
+  });
+}
+
+/** Returns the rows of several ranges if all of them are cached, and none was written after the timestamp. */
+export function packCached(
+  kv: KvReader,
+  ranges: readonly KeyRange[],
+  at: ReadTs,
+  limit: number,
+): PackedPairs | undefined {
+  const pairs = kv.cache?.packCached(DATA_FAMILY, ranges, limit);
+  if (pairs === undefined || keepVisible(pairs, at) === undefined) return pairs;
+  pairs.release();
+  return undefined;
+}
+
+/** Turns records into rows and drops deletions. Returns the keys whose record is too new, for `replaceNewer`. */
+function keepVisible(pairs: PackedPairs, at: ReadTs): Key[] | undefined {
+  const { bytes, places, count } = pairs;
   let newer: Key[] | undefined;
   let kept = 0;
   for (let from = 0; from < PLACES * count; from += PLACES) {
@@ -63,11 +86,7 @@ function committedRows(
     kept += PLACES;
   }
   pairs.count = kept / PLACES;
-  if (newer === undefined) return { rows: pairs, rest };
-  return chain(valuesAt(kv, newer, at), (older) => {
-    replaceNewer(pairs, older);
-    return { rows: pairs, rest };
-  });
+  return newer;
 }
 
 /**

@@ -62,7 +62,7 @@ export function fetchNewest(kv: KvReader, keys: readonly Key[]): ValueOrPromise<
 
 /** The value of `key` as of the read timestamp. Locks are the caller's business. */
 export function readValue(kv: KvReader, key: Key, at: ReadTs): ValueOrPromise<Uint8Array | undefined> {
-  if (kv.isSlow !== true) return valueAt(kv, key, kv.get(dataKey(key)), at);
+  if (kv.isSlow !== true) return valueAt(kv, key, newestRecord(kv, key), at);
   return chain(fetchNewest(kv, [key]), ([newest]) => valueAt(kv, key, newest, at));
 }
 
@@ -78,8 +78,12 @@ function valueAt(
 
 /** The newest committed value. */
 export function readNewest(kv: KvReader, key: Key): ValueOrPromise<Uint8Array | undefined> {
-  if (kv.isSlow !== true) return valueIn(kv.get(dataKey(key)));
+  if (kv.isSlow !== true) return valueIn(newestRecord(kv, key));
   return chain(fetchNewest(kv, [key]), ([newest]) => valueIn(newest));
+}
+
+function newestRecord(kv: KvReader, key: Key): Uint8Array | undefined {
+  return kv.cache === undefined ? kv.get(dataKey(key)) : kv.cache.getPrefixed(DATA_FAMILY, key);
 }
 
 function valueIn(record: Uint8Array | undefined): Uint8Array | undefined {

@@ -87,6 +87,7 @@ export class StoreLoop<P extends LoopPeer> {
   #groupParts: GroupPart[] = [];
   #isScheduled = false;
   #isWriting = false;
+  #lastEngineWrite: Promise<void> | undefined;
   #waitsForEngine = false;
   #engineRefuses = false;
   /** Bytes accepted into raft whose log write has not ended. */
@@ -379,7 +380,11 @@ export class StoreLoop<P extends LoopPeer> {
   }
 
   writeToEngine(operations: readonly WriteOperation[]): void {
-    this.#host.engine.write(operations, { sync: false, keep: true }).then(
+    const written = this.#host.engine.write(operations, { sync: false, keep: true, isBackground: true });
+    // The writes of one engine batch share their promise.
+    if (written === this.#lastEngineWrite) return;
+    this.#lastEngineWrite = written;
+    written.then(
       () => this.#engineProgressed(),
       (error: unknown) => this.#engineFailed(error),
     );

@@ -23,10 +23,11 @@ import {
 import { type CoprocessorRegion, runCoprocessor } from '../coprocessor/endpoint.ts';
 import type { CoprocessorReply, CoprocessorRequest } from '../coprocessor/request.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
+import type { PackedPairs } from '../kv/packed-pairs.ts';
 import { readFlushed } from '../mvcc/commands/flush.ts';
 import { type Lock, lockInfo } from '../mvcc/lock.ts';
 import type { MaxTs } from '../mvcc/max-ts.ts';
-import { type PackedScanPage, readPackedPage } from '../mvcc/packed-page.ts';
+import { type PackedScanPage, packCached, readPackedPage } from '../mvcc/packed-page.ts';
 import {
   type BatchRead,
   blocksRead,
@@ -125,11 +126,22 @@ export class LeaderReads
   }
 
   scanCached(ranges: readonly KeyRange[], at: ReadTs, limit: number): readonly KvPair[] | undefined {
+    const reader = this.#readUnlessLocked(ranges, at);
+    return reader && this.#notedPairs(scanCached(reader, ranges, at, limit));
+  }
+
+  packCached(ranges: readonly KeyRange[], at: ReadTs, limit: number): PackedPairs | undefined {
+    const reader = this.#readUnlessLocked(ranges, at);
+    const rows = reader && packCached(reader, ranges, at, limit);
+    if (rows !== undefined) this.#kv.noteRead?.(ranges[0]!.start, rows.count, rows.size);
+    return rows;
+  }
+
+  #readUnlessLocked(ranges: readonly KeyRange[], at: ReadTs): KvReader | undefined {
     this.#maxTs.advance(at.ts);
     for (const range of ranges) checkRange(this.#kv, range);
     const reader = this.#read();
-    if (this.#locks.hasWritten && ranges.some((range) => this.#locks.mayBlock(range, at.ts))) return undefined;
-    return this.#notedPairs(scanCached(reader, ranges, at, limit));
+    return this.#locks.hasWritten && ranges.some((range) => this.#locks.mayBlock(range, at.ts)) ? undefined : reader;
   }
 
   getCached(keys: readonly Key[], at: ReadTs): readonly KvPair[] | undefined {

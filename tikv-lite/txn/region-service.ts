@@ -8,6 +8,7 @@
 import type { Key, KeyRange, KvPair, StoreId, TableId, Ts, ValueOrPromise } from '../../base/index.ts';
 import type { FixedWidthPairs } from '../../engine/index.ts';
 import type { CoprocessorReply, CoprocessorRequest } from '../coprocessor/request.ts';
+import type { PackedPairs } from '../kv/packed-pairs.ts';
 import type { SecondaryLocks } from '../mvcc/commands/check-secondary-locks.ts';
 import type { CheckTxnStatusRequest, TxnStatus } from '../mvcc/commands/check-txn-status.ts';
 import type { CommitRequest } from '../mvcc/commands/commit.ts';
@@ -129,6 +130,8 @@ export interface RegionShortcuts {
   countRecords(table: TableId, at: ReadTs): RecordCount | undefined;
   /** Returns whether the transaction still has the pessimistic lock that it was granted at `forUpdateTs`. */
   isLockedBy(key: Key, startTs: Ts, forUpdateTs: Ts): boolean;
+  /** Like `scanCached`, into one buffer. */
+  packCached(ranges: readonly KeyRange[], at: ReadTs, limit: number): PackedPairs | undefined;
   /** Scans forward into one buffer. */
   scanPacked(
     range: KeyRange,

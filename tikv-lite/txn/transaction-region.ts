@@ -31,6 +31,7 @@ import type { TimestampOracle } from '../../pd/index.ts';
 import type { CoprocessorRequest } from '../coprocessor/request.ts';
 import { rangeContains } from '../kv/key-tree.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
+import type { PackedPairs } from '../kv/packed-pairs.ts';
 import type { Changes } from '../mvcc/changes.ts';
 import { checkSecondaryLocks } from '../mvcc/commands/check-secondary-locks.ts';
 import { type CheckTxnStatusRequest, checkTxnStatus } from '../mvcc/commands/check-txn-status.ts';
@@ -491,6 +492,10 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
 
   scanCached(ranges: readonly KeyRange[], at: ReadTs, limit: number): readonly KvPair[] | undefined {
     return this.#reads.scanCached(ranges, at, limit);
+  }
+
+  packCached(ranges: readonly KeyRange[], at: ReadTs, limit: number): PackedPairs | undefined {
+    return this.#reads.packCached(ranges, at, limit);
   }
 
   getCached(keys: readonly Key[], at: ReadTs): readonly KvPair[] | undefined {

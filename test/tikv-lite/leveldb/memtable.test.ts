@@ -1,0 +1,31 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type Key, viewOf } from '../../../base/index.ts';
+import { Memtable, NO_ENTRY } from '../../../tikv-lite/leveldb/memtable.ts';
+
+/** Returns keys that share long prefixes, are prefixes of each other, and differ only in trailing zero bytes. */
+function keyOf(number: number): Key {
+  const digits = [...((number * 7919) % 5003).toString(4)];
+  return `d${digits.map((digit) => ['\0', '\x7fshared', '\x80', '\xff'][Number(digit)]).join('')}` as Key;
+}
+
+test('a memtable finds the newest entry of each key and keeps the keys in order, however seldom it is read', () => {
+  for (const writesPerRead of [1, 100, 3000]) {
+    const memtable = new Memtable();
+    const newest = new Map<Key, number>();
+    const check = (key: Key): void => {
+      const place = { view: viewOf(Buffer.from(`${key}pad.`, 'latin1')), keyStart: 0, keyEnd: key.length };
+      assert.equal(memtable.find(key, place, memtable.count), newest.get(key) ?? NO_ENTRY);
+    };
+    for (let entry = 0; entry < 7000; entry++) {
+      memtable.add([{ kind: 'delete', key: keyOf(entry) }]);
+      newest.set(keyOf(entry), entry);
+      if (entry % writesPerRead === 0) [keyOf(entry), keyOf(entry + 1)].forEach(check);
+    }
+    const keys = memtable.leaves.flatMap(({ entries, count }) =>
+      [...entries.subarray(0, count)].map((entry) => memtable.keyOf(entry)),
+    );
+    assert.deepEqual(keys, [...newest.keys()].sort());
+    keys.forEach(check);
+  }
+});
