@@ -1,6 +1,7 @@
 /**
  * `npm run bench -- oltp [--json] [--seconds 10] [--rounds 3] [--warm-up 5] [--threads 8] [--text] [--only oltp_insert,…]
- *                        [--rows 100000] [--large-rows 2000000] [--cache-mb 128] [--peer mysql://root@host:port]`
+ *                        [--rows 100000] [--large-rows 2000000] [--cache-mb 128] [--peer mysql://root@host:port]
+ *                        [--together]`
  *
  * Runs sysbench's scripts against Shoal and MySQL, interleaved and both with durable commits, and times the table load.
  * It does so twice, on new servers: with `--rows` rows, which fit into the default caches, and with `--large-rows` rows,
@@ -9,6 +10,8 @@
  *
  * The main results are medians of the per-round ratios, because absolute numbers vary with other load on the machine. Each
  * script first runs unmeasured for `--warm-up` seconds, because V8 is still compiling during a server's first half minute.
+ * `--together` loads both servers at the same time. Changes in the machine's speed then affect both alike, so that a
+ * difference of a few percent in CPU time shows. Throughput means little then.
  */
 
 import { parseArgs } from 'node:util';
@@ -60,6 +63,7 @@ interface Method {
   readonly scripts: readonly string[];
   readonly rounds: number;
   readonly warmUpSeconds: number;
+  readonly isTogether: boolean;
   readonly peerUrl: string | undefined;
   readonly print: (text: string) => void;
 }
@@ -140,12 +144,15 @@ async function measureScript(
   options: Load,
   method: Method,
 ): Promise<Line> {
-  if (method.warmUpSeconds > 0 && script !== LAST_SCRIPT) {
-    for (const target of [shoal, peer]) await measure(script, target, { ...options, seconds: method.warmUpSeconds });
-  }
+  const measureBoth = async (each: Load): Promise<Line> => {
+    const own = measure(script, shoal, each);
+    if (!method.isTogether) await own;
+    return lineOf(script, ...(await Promise.all([own, measure(script, peer, each)])));
+  };
+  if (method.warmUpSeconds > 0 && script !== LAST_SCRIPT)
+    await measureBoth({ ...options, seconds: method.warmUpSeconds });
   const rounds: Line[] = [];
-  for (let round = 0; round < method.rounds; round++)
-    rounds.push(lineOf(script, await measure(script, shoal, options), await measure(script, peer, options)));
+  for (let round = 0; round < method.rounds; round++) rounds.push(await measureBoth(options));
   return { ...median(rounds, ({ ratio }) => ratio), cpuRatio: median(rounds, ({ cpuRatio }) => cpuRatio).cpuRatio };
 }
 
@@ -203,6 +210,7 @@ export async function runOltp(argv: readonly string[]): Promise<number> {
       'large-rows': { type: 'string', default: '2000000' },
       'cache-mb': { type: 'string', default: '128' },
       text: { type: 'boolean', default: false },
+      together: { type: 'boolean', default: false },
       only: { type: 'string' },
       peer: { type: 'string' },
     },
@@ -212,6 +220,7 @@ export async function runOltp(argv: readonly string[]): Promise<number> {
     scripts: flags.only === undefined ? SCRIPTS : flags.only.split(','),
     rounds: Number(flags.rounds),
     warmUpSeconds: Number(flags['warm-up']),
+    isTogether: flags.together,
     peerUrl: flags.peer,
     print: flags.json ? () => {} : console.log,
   };
