@@ -4,11 +4,13 @@
  */
 
 import { isPromise, type ValueOrPromise } from '../../base/index.ts';
+import type { Charset } from '../../engine/index.ts';
 import { type Datum, type FieldType, type SpillableRowBuffer, SqlError } from '../../engine/index.ts';
 import { SessionPrograms } from '../commands/programs/session-programs.ts';
 import type { ProcessCommand } from '../monitoring/process-list.ts';
 import { summaryOf } from '../plan-cache/prepared-statements.ts';
 import { describePrivilege } from '../privilege/show-privileges.ts';
+import type { ResultCharset } from '../server/protocol/result-charset.ts';
 import type {
   BoundParameter,
   DumpCommand,
@@ -111,8 +113,12 @@ export class ClientSession implements SqlSession {
     return this.session.state.variables.getByName(name);
   }
 
-  resultCollationId(): number | undefined {
-    return this.session.state.resultCollationId;
+  clientCharset(): Charset {
+    return this.session.state.charsets.declared;
+  }
+
+  resultCharset(): ResultCharset | undefined {
+    return this.session.state.resultCharset;
   }
 
   holdRows(types: readonly FieldType[]): SpillableRowBuffer {

@@ -18,7 +18,6 @@ import type { PreparedPlan } from '../binder/prepare-query.ts';
 import { compileWith, type PlanCompiler } from '../executor/compile-plan.ts';
 import { CompiledQuery } from '../executor/compiled-query.ts';
 import { analyzeQuery, treeBatch } from '../explain/analyzed-query.ts';
-import { resultCharsetOf } from '../server/protocol/result-charset.ts';
 import type { StatementRun } from '../session/statement-run.ts';
 import { MemoryAccount } from '../statement/memory-account.ts';
 import { packFailure, unpackFailure } from './failure.ts';
@@ -112,7 +111,7 @@ class HelperStatement {
       call: (call) => this.#call(call),
     });
     const { run, state } = taskRun;
-    const results = resultCharsetOf(state.variables.getByName('character_set_results'), state.resultCollationId);
+    const results = state.resultCharset;
     const window = new RowsWindow((kind, count, bytes) => this.#sendRows(kind, count, bytes));
     this.#window = window;
     const { copies } = options;

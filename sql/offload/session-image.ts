@@ -56,6 +56,7 @@ export function stateFrom(image: SessionImage, globals: GlobalVariables): Sessio
   state.rowCount = image.rowCount;
   state.foundRows = image.foundRows;
   state.resultCollationId = image.resultCollationId;
+  state.refresh();
   return state;
 }
 

@@ -7,7 +7,7 @@ import { chain, type ValueOrPromise } from '../../base/index.ts';
 import { nameMatcher, sqlErrors } from '../../engine/index.ts';
 import type { DumpClient } from '../statement/binary-log.ts';
 import type { ResultColumn } from '../statement/result.ts';
-import { clientCharset, textOf } from './protocol/client-charset.ts';
+import { textOf } from './protocol/client-charset.ts';
 import { writeColumnDefinition } from './protocol/column-definition.ts';
 import { readDumpCommand, readRegistration } from './protocol/replica-commands.ts';
 import type { ResultCharset } from './protocol/result-charset.ts';
@@ -81,7 +81,7 @@ export class CommandDispatcher {
   #runRare(payload: Buffer, session: SqlSession): ValueOrPromise<void> {
     switch (payload[0]) {
       case Command.INIT_DB:
-        return this.#thenOk(session.useDatabase(textOf(payload.subarray(1), clientCharset(session))));
+        return this.#thenOk(session.useDatabase(textOf(payload.subarray(1), session.clientCharset())));
       case Command.FIELD_LIST:
         return this.#fieldList(payload, session);
       case Command.STATISTICS:
@@ -148,7 +148,7 @@ export class CommandDispatcher {
 
   #fieldList(payload: Buffer, session: SqlSession): ValueOrPromise<void> {
     const reader = new PayloadReader(payload, 1);
-    const charset = clientCharset(session);
+    const charset = session.clientCharset();
     const table = textOf(reader.nulBytes(), charset);
     const wildcard = textOf(reader.nulOrRestBytes(), charset);
     const isWanted = wildcard === '' ? () => true : nameMatcher(wildcard);

@@ -26,7 +26,7 @@ import {
   writeGreeting,
 } from './handshake.ts';
 import { MAX_BUFFERED_INPUT_BYTES, MAX_HANDSHAKE_PACKET_BYTES, MAX_QUEUED_OUTPUT_BYTES } from './limits.ts';
-import { type ResultCharset, resultCharsetOf } from './protocol/result-charset.ts';
+import type { ResultCharset } from './protocol/result-charset.ts';
 import { PacketResultWriter, type ResponseOutput } from './protocol/result-writer.ts';
 import type { QueryStatistics } from './query-statistics.ts';
 import type {
@@ -433,9 +433,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   }
 
   resultCharset(): ResultCharset | undefined {
-    const session = this.#session;
-    if (session === undefined) return undefined;
-    return resultCharsetOf(session.protocolVariable('character_set_results'), session.resultCollationId());
+    return this.#session?.resultCharset();
   }
 
   describesColumns(): boolean {

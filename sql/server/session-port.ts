@@ -4,10 +4,20 @@
  */
 
 import type { ValueOrPromise } from '../../base/index.ts';
-import type { Batch, Datum, FieldType, GtidSet, SpillableRowBuffer, SqlError, TypedValue } from '../../engine/index.ts';
+import type {
+  Batch,
+  Charset,
+  Datum,
+  FieldType,
+  GtidSet,
+  SpillableRowBuffer,
+  SqlError,
+  TypedValue,
+} from '../../engine/index.ts';
 import type { AccountCredentials } from '../privilege/account-store.ts';
 import type { DumpClient } from '../statement/binary-log.ts';
 import type { OkResult, ResultColumn } from '../statement/result.ts';
+import type { ResultCharset } from './protocol/result-charset.ts';
 import type { TlsVersion } from './tls-versions.ts';
 import { Status } from './wire/constants.ts';
 
@@ -94,13 +104,12 @@ export interface SqlSession {
   setMultiStatements(enabled: boolean): void;
   /** COM_FIELD_LIST. */
   fieldList(table: string): ValueOrPromise<readonly ResultColumn[]>;
-  /** The value of a session variable that the protocol itself needs (character_set_results, max_allowed_packet, net_write_timeout …). */
+  /** The value of a session variable that the protocol itself needs (max_allowed_packet, net_write_timeout …). */
   protocolVariable(name: string): Datum;
-  /**
-   * Returns the collation with which string result columns are described, or undefined for the default of
-   * character_set_results. The handshake sets it, and it applies until the session changes its character set.
-   */
-  resultCollationId(): number | undefined;
+  /** The character set of names in commands and of parameter values. */
+  clientCharset(): Charset;
+  /** Returns undefined if results are not converted. */
+  resultCharset(): ResultCharset | undefined;
   /** Returns a spillable buffer for rows that outlive their statement. It is closed with the session at the latest. */
   holdRows(types: readonly FieldType[]): SpillableRowBuffer;
   /** Changes since the last call, for clients with CLIENT_SESSION_TRACK; undefined when there are none. */

@@ -8,7 +8,6 @@ import { forEachSequentially, type SqlError, sqlErrors } from '../../engine/inde
 import type { CommandConnection } from './command-dispatcher.ts';
 import { MAX_STATEMENTS_PER_CONNECTION } from './limits.ts';
 import { type ParameterTypes, readParameters } from './protocol/bound-parameters.ts';
-import { clientCharset } from './protocol/client-charset.ts';
 import { type Cursor, CursorWriter } from './protocol/cursor.ts';
 import { parameterColumns } from './protocol/parameter-columns.ts';
 import type { PacketResultWriter } from './protocol/result-writer.ts';
@@ -95,7 +94,7 @@ export class StatementCommands {
     forgetLongData(statement);
     const closed = closeCursor(statement);
     if (longDataError !== undefined) throw longDataError;
-    const bound = readParameters(reader, statement.parameterCount, statement.types, longData, clientCharset(session));
+    const bound = readParameters(reader, statement.parameterCount, statement.types, longData, session.clientCharset());
     statement.types = bound.types;
     return chain(closed, () => {
       if ((flags & CURSOR_READ_ONLY) !== 0) return this.#executeForCursor(statement, id, bound.values, session);

@@ -5,6 +5,7 @@
  */
 
 import { isAscii } from 'node:buffer';
+import { defined } from '../../base/index.ts';
 import { type Charset, findCharset, type SqlMode } from '../../engine/index.ts';
 import type { ParseOptions } from '../../parser/index.ts';
 import { type IsWide, wideCharacters } from '../files/multibyte-characters.ts';
@@ -16,6 +17,8 @@ const BACK_QUOTE = 0x60;
 
 /** The conversion that a session's character sets require. */
 export interface ClientCharsets {
+  /** `character_set_client`. */
+  readonly declared: Charset;
   /** The character set of statements, or undefined if they are read as UTF-8. */
   readonly client: Charset | undefined;
   /**
@@ -29,6 +32,7 @@ const UTF8 = new Set(['utf8mb4', 'utf8mb3', 'binary', 'ascii']);
 
 export function clientCharsets(client: string, connection: string): ClientCharsets {
   return {
+    declared: defined(findCharset(client) ?? findCharset('utf8mb4'), 'utf8mb4 exists'),
     client: UTF8.has(client) ? undefined : findCharset(client),
     firstDoubtfulByte: firstDoubtfulByte(client, connection),
   };

@@ -194,7 +194,7 @@ export class PlanRunner {
 
   #deadlineMs(plan: ExecutablePlan, kind: StatementKind): number {
     if (kind !== 'select') return 0;
-    const limitMs = plan.maxExecutionTimeMs ?? this.#session.state.number('max_execution_time');
+    const limitMs = plan.maxExecutionTimeMs ?? this.#session.state.maxExecutionMs;
     return limitMs === 0 ? 0 : this.#session.env.clock.monotonicMs() + limitMs;
   }
 

@@ -49,8 +49,9 @@ export class SessionProcess implements Process {
   #text: Buffer | undefined;
   /** The start of the running statement, which is later than `sinceMs` in a multi-statement text. */
   #statementSinceMs = 0;
-  /** A copy of the start of the text that `lastStatement` returns. The buffer is reused. */
+  /** The text that `lastStatement` returns: that of a prepared statement, or `#lastTextCopy`. */
   #lastText: Buffer | undefined;
+  #lastTextCopy: Buffer | undefined;
   #lastTextBytes = 0;
   /** The start timestamp of the latest transaction that ran a write or a locking read. */
   #lockingTs: Ts | undefined;
@@ -253,13 +254,19 @@ export class SessionProcess implements Process {
     if (server.logs.watchesEnds || tookMs > state.longQueryMs) this.#logEnd(tookMs, summary, error);
   }
 
-  /** The text is a view of a packet buffer, which is reused after the statement. */
+  /** The text of a query is a view of a packet buffer, which is reused after the statement. */
   #keepLastText(text: Buffer, mayLock: boolean): void {
     const startTs = this.transaction.open?.startTs;
     if (mayLock) this.#lockingTs = startTs;
     else if (startTs !== undefined && startTs === this.#lockingTs) return;
-    this.#lastText ??= Buffer.alloc(MAX_SUMMARY_SAMPLE_CHARACTERS);
-    this.#lastTextBytes = text.copy(this.#lastText);
+    if (this.#command === 'Execute' && text.length <= MAX_SUMMARY_SAMPLE_CHARACTERS) {
+      this.#lastText = text;
+      this.#lastTextBytes = text.length;
+      return;
+    }
+    this.#lastTextCopy ??= Buffer.alloc(MAX_SUMMARY_SAMPLE_CHARACTERS);
+    this.#lastText = this.#lastTextCopy;
+    this.#lastTextBytes = text.copy(this.#lastTextCopy);
   }
 
   /** Reports the end of a statement to the slow log and the audit log. */

@@ -24,6 +24,7 @@ import type { SessionKinds } from '../catalog/interned-settings.ts';
 import type { BindingStore } from '../plan-bindings/binding-store.ts';
 import { type BindingSet, NO_BINDINGS } from '../plan-bindings/plan-binding.ts';
 import type { PlanSettings, PlanSettingsPool } from '../plan-cache/plan-settings.ts';
+import { type ResultCharset, resultCharsetOf } from '../server/protocol/result-charset.ts';
 import type { SessionStateChange } from '../server/session-port.ts';
 import type { ChangeNotes } from '../statement/binlog-metadata.ts';
 import { Diagnostics } from '../statement/diagnostics.ts';
@@ -81,6 +82,8 @@ export class SessionState {
   /** The collation from SET NAMES or the handshake. `SET collation_connection` does not change it. */
   clientCollation: string | undefined;
   charsets: ClientCharsets = clientCharsets('utf8mb4', 'utf8mb4');
+  /** Undefined if results are not converted. */
+  resultCharset: ResultCharset | undefined;
   autocommit = true;
   /** The running statement has waited until the binary log holds everything committed before. */
   hasReadLog = false;
@@ -92,6 +95,8 @@ export class SessionState {
   readStalenessSeconds = 0;
   /** `sql_select_limit`: the maximum number of rows for a query without LIMIT. */
   selectLimit = Number.POSITIVE_INFINITY;
+  /** `max_execution_time`. */
+  maxExecutionMs = 0;
   /** `long_query_time`. */
   longQueryMs = Number.POSITIVE_INFINITY;
   /** `tidb_replica_read`, or undefined to read from leaders. */
@@ -147,9 +152,11 @@ export class SessionState {
       this.variables.getByName('character_set_client') as string,
       this.variables.getByName('character_set_connection') as string,
     );
+    this.resultCharset = resultCharsetOf(this.variables.getByName('character_set_results'), this.resultCollationId);
     this.autocommit = this.variables.getByName('autocommit') === 1;
     this.readStalenessSeconds = Number(this.variables.getByName('tidb_read_staleness'));
     this.selectLimit = Number(this.variables.getByName('sql_select_limit'));
+    this.maxExecutionMs = this.number('max_execution_time');
     this.longQueryMs = this.number('long_query_time') * 1000;
     this.reads = readOptions(this.variables.getByName('tidb_replica_read') as string);
     this.changeNotes = changeNotesOf(this.variables, this.#plans.kinds, this.clientCollation);

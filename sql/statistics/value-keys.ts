@@ -3,12 +3,14 @@
  * values are truncated and may collide, which affects only estimates.
  */
 
+import { readBinary, writeBinary } from '../../base/index.ts';
 import { type Datum, encodeKeyDatum, type FieldType } from '../../engine/index.ts';
 import { keyBound } from '../table/key-bounds.ts';
 
 const MAX_KEY_BYTES = 64;
 /** Enough characters to fill a key, because nearly every character has a weight of at least one byte. */
 const MAX_VALUE_UNITS = MAX_KEY_BYTES;
+const prefix = Buffer.alloc(MAX_KEY_BYTES);
 
 /** JSON values have an order but no key encoding. */
 export function hasKeys(type: FieldType): boolean {
@@ -21,8 +23,9 @@ export function valueKey(value: Datum, type: FieldType): string {
   if (typeof value === 'string') short = value.length > MAX_VALUE_UNITS ? value.slice(0, MAX_VALUE_UNITS) : value;
   else if (value instanceof Uint8Array && value.length > MAX_VALUE_UNITS) short = value.subarray(0, MAX_VALUE_UNITS);
   const key = encodeKeyDatum(short, type);
+  if (key.length <= MAX_KEY_BYTES) return key;
   // Copy the prefix: a V8 slice keeps the whole string alive and is slower to compare.
-  return key.length > MAX_KEY_BYTES ? Buffer.from(key, 'latin1').toString('latin1', 0, MAX_KEY_BYTES) : key;
+  return readBinary(prefix, 0, writeBinary(prefix, 0, key));
 }
 
 /** The position of a value in a column's order: at a key, just after one, or outside the column's range. */

@@ -1,6 +1,7 @@
 /** The production `Env`: Node's clock, timers, randomness, disk and network. */
 
 import { randomBytes, randomInt } from 'node:crypto';
+import { performance } from 'node:perf_hooks';
 import { type LoopTimers, withScheduler } from '../../scheduler/scheduler.ts';
 import type { Clock, Env, Random, TimerHandle } from '../env.ts';
 import { realDisk } from './real-disk.ts';

@@ -53,13 +53,13 @@ export function readParameters(
   charset: Charset,
 ): ParameterSet {
   if (count === 0) return NO_PARAMETERS;
-  const nulls = reader.bytes((count + 7) >> 3);
+  const nullsAt = reader.skip((count + 7) >> 3);
   const newTypes = reader.u8() === 1;
   const bound = newTypes ? new Uint8Array(reader.bytes(2 * count)) : types;
   const values: BoundParameter[] = [];
   for (let i = 0; i < count; i++) {
     const long = longData?.get(i);
-    if (long === undefined && ((nulls[i >> 3] as number) & (1 << (i & 7))) !== 0) {
+    if (long === undefined && reader.isBitSet(nullsAt, i)) {
       values.push(NULL_PARAMETER);
       continue;
     }

@@ -1,19 +1,12 @@
 /** Decodes client strings outside SQL text, such as names in commands and parameter values. */
 
-import { defined } from '../../../base/index.ts';
-import { type Charset, findCharset } from '../../../engine/index.ts';
-import type { SqlSession } from '../session-port.ts';
+import type { Charset } from '../../../engine/index.ts';
 
 const WIDE_CHARSETS: ReadonlySet<string> = new Set(['ucs2', 'utf16', 'utf16le', 'utf32']);
 
 /** Returns false for character sets that clients may not use, because they encode ASCII in several bytes. */
 export function isClientCharset(charset: string): boolean {
   return !WIDE_CHARSETS.has(charset);
-}
-
-export function clientCharset(session: SqlSession): Charset {
-  const name = session.protocolVariable('character_set_client');
-  return defined(findCharset(typeof name === 'string' ? name : 'utf8mb4') ?? findCharset('utf8mb4'), 'utf8mb4 exists');
 }
 
 /** Bytes that are invalid in the character set are decoded as UTF-8. */

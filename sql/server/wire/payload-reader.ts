@@ -36,8 +36,14 @@ export class PayloadReader {
     return at;
   }
 
-  skip(length: number): void {
-    this.#take(length);
+  /** Returns the offset of the skipped bytes. */
+  skip(length: number): number {
+    return this.#take(length);
+  }
+
+  /** Tests a bit of a bitmap that was skipped at `offset`. */
+  isBitSet(offset: number, bit: number): boolean {
+    return (this.#bytes[offset + (bit >> 3)]! & (1 << (bit & 7))) !== 0;
   }
 
   u8(): number {

@@ -10,6 +10,7 @@ import {
   type Datum,
   type FieldType,
   fieldTypes,
+  findCharset,
   SpillableRowBuffer,
   SqlError,
   sqlErrors,
@@ -19,6 +20,7 @@ import { hashCachingSha2Password } from '../../../sql/server/auth/caching-sha2-p
 import { hashNativePassword } from '../../../sql/server/auth/native-password.ts';
 import { hashSha256Password } from '../../../sql/server/auth/sha256-password.ts';
 import { MySqlServer } from '../../../sql/server/mysql-server.ts';
+import { resultCharsetOf } from '../../../sql/server/protocol/result-charset.ts';
 import type { MySqlServerOptions } from '../../../sql/server/server-options.ts';
 import type {
   BoundParameter,
@@ -184,8 +186,12 @@ export class EchoSession implements SqlSession {
     return name.startsWith('character_set') ? 'utf8mb4' : null;
   }
 
-  resultCollationId(): undefined {
-    return undefined;
+  clientCharset() {
+    return findCharset('utf8mb4')!;
+  }
+
+  resultCharset() {
+    return resultCharsetOf('utf8mb4', undefined);
   }
 
   takeStateChanges(): undefined {
