@@ -23,7 +23,7 @@ export async function openFlight(
   const { host, port, tls } = flight;
   const isEncrypted = tls === 'on' || (tls === 'auto' && !isLoopback(host));
   const pair = isEncrypted ? await certificate() : undefined;
-  const { openFlightServer } = await import('../sql/flight/index.ts');
+  const { openFlightServer } = await import('../sql/protocol/flight/index.ts');
   return openFlightServer(
     env,
     {

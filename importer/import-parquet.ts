@@ -1,7 +1,7 @@
 /** Imports a Parquet file. Its schema gives the column types, and the server reads the file itself. */
 
 import { type FieldType, fieldTypes, SqlError, UTC } from '../engine/index.ts';
-import { ParquetSource } from '../sql/files/parquet/index.ts';
+import { ParquetSource } from '../sql/execution/files/parquet/index.ts';
 import { columnNames } from './columns/names.ts';
 import { declarations, type NamedType } from './columns/plan.ts';
 import { fileChunks } from './formats/text.ts';

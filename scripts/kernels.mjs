@@ -5,7 +5,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import loadWabt from 'wabt';
 
-const folder = join(import.meta.dirname, '..', 'tikv-lite', 'columnar', 'segments');
+const folder = join(import.meta.dirname, '..', 'sql', 'columnar', 'storage', 'segments');
 const target = join(folder, 'kernel-bytes.ts');
 
 const wabt = await loadWabt();
@@ -23,6 +23,6 @@ ${lines.map((line) => `  '${line}',`).join('\n')}
 
 if (!process.argv.includes('--check')) writeFileSync(target, text);
 else if (readFileSync(target, 'utf8').replaceAll('\r\n', '\n') !== text) {
-  console.error('tikv-lite/columnar/segments/kernel-bytes.ts is out of date. Run `npm run kernels`.');
+  console.error('sql/columnar/storage/segments/kernel-bytes.ts is out of date. Run `npm run kernels`.');
   process.exitCode = 1;
 }

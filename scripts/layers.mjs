@@ -28,13 +28,18 @@ const PUBLIC_MODULES = {
   binlog: ['binlog/index.ts', 'binlog/remote/index.ts'],
   importer: ['importer/index.ts', 'importer/api.ts', 'importer/library.ts'],
   pd: ['pd/index.ts', 'pd/rpc/index.ts'],
-  sql: ['sql/index.ts', 'sql/columnar/worker/index.ts', 'sql/files/parquet/index.ts', 'sql/flight/index.ts'],
+  sql: [
+    'sql/index.ts',
+    'sql/columnar/worker/index.ts',
+    'sql/execution/files/parquet/index.ts',
+    'sql/protocol/flight/index.ts',
+  ],
   'tikv-lite': ['tikv-lite/index.ts', 'tikv-lite/server/index.ts'],
 };
 
 /**
- * The subfolders of a top-level folder, lowest first. Each imports only those before it. The files directly in the
- * top-level folder assemble the subfolders and may import all of them.
+ * The subfolders of a folder, lowest first. Each imports only those before it. The files directly in the
+ * folder assemble the subfolders and may import all of them.
  */
 const SUBFOLDER_ORDER = {
   engine: [
@@ -50,55 +55,35 @@ const SUBFOLDER_ORDER = {
     'operator',
   ],
   pd: ['protocol', 'cluster', 'schedule', 'health', 'state', 'recovery', 'client', 'server', 'replica', 'rpc'],
-  'tikv-lite': [
-    'kv',
-    'leveldb',
-    'cache',
-    'mvcc',
-    'raftstore',
-    'coprocessor',
-    'txn',
-    'raw',
-    'client',
-    'feed',
-    'columnar',
-    'server',
-  ],
+  'tikv-lite': ['kv', 'leveldb', 'cache', 'mvcc', 'raftstore', 'coprocessor', 'txn', 'raw', 'client', 'feed', 'server'],
   sql: [
     'statement',
-    'catalog',
-    'temporary',
-    'partition',
-    'placement',
-    'table',
-    'statistics',
-    'privilege',
-    'plan',
-    'optimizer',
-    'binder',
-    'executor',
-    'dml',
-    'explain',
-    'program',
-    'ddl',
-    'server',
+    'schema',
+    'planning',
+    'protocol',
+    'execution',
+    'session',
+    'offload',
+    'columnar',
+    'compiler',
+    'background',
+    'infoschema',
+  ],
+  'sql/schema': ['catalog', 'temporary', 'partition', 'placement', 'table', 'statistics', 'privilege'],
+  'sql/planning': ['plan', 'optimizer', 'binder'],
+  'sql/protocol': ['mysql', 'flight'],
+  'sql/execution': ['executor', 'dml', 'explain', 'program', 'ddl', 'files'],
+  'sql/session': [
     'variables',
-    'files',
     'monitoring',
     'replication',
     'cluster',
     'resource-groups',
     'plan-bindings',
     'plan-cache',
-    'session',
+    'state',
     'commands',
     'dispatch',
-    'offload',
-    'columnar',
-    'planner',
-    'background',
-    'flight',
-    'infoschema',
   ],
 };
 
@@ -106,11 +91,12 @@ const MAX_FILES_IN_FOLDER = 60;
 const MAX_FILES_IN_CYCLE = 10;
 
 function subfolderProblem(from, to) {
-  const [top, ...fromParts] = from.split('/');
+  const [fromParts, toParts] = [from.split('/'), to.split('/')];
+  const depth = fromParts.findIndex((part, at) => part !== toParts[at]);
+  const top = fromParts.slice(0, depth).join('/');
   const order = SUBFOLDER_ORDER[top];
-  if (order === undefined || fromParts.length === 1) return undefined;
-  const [own, other] = [fromParts[0], to.split('/')[1]];
-  if (own === other) return undefined;
+  if (order === undefined || depth === fromParts.length - 1) return undefined;
+  const [own, other] = [fromParts[depth], toParts[depth]];
   if (!order.includes(own)) return `${top}/${own} is missing from the order of ${top} in scripts/layers.mjs`;
   const isBelow = order.slice(0, order.indexOf(own)).includes(other);
   return isBelow ? undefined : `${top}/${own} must not import ${to}, which is in a higher layer`;

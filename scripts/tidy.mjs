@@ -13,9 +13,9 @@ const pure = [
   'engine',
   'tikv-lite/mvcc',
   'parser',
-  'sql/plan',
-  'sql/optimizer',
-  'sql/binder',
+  'sql/planning/plan',
+  'sql/planning/optimizer',
+  'sql/planning/binder',
   'pd/schedule',
   'binlog/merge',
 ];
@@ -33,8 +33,8 @@ const IO_ADAPTERS = [
   'embedded/setup-cache.ts',
   'embedded/snapshot.ts',
   'embedded/watched-files.ts',
-  'sql/server/mysql-server.ts',
-  'sql/server/transport.ts',
+  'sql/protocol/mysql/mysql-server.ts',
+  'sql/protocol/mysql/transport.ts',
   'tikv-lite/leveldb/database.ts',
 ];
 const impure = [

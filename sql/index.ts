@@ -4,7 +4,47 @@ export { quoteIdentifier } from '../parser/index.ts';
 export type { ApplierFilter, LoggedStatement, SelectedStatement } from './background/replica/applier-filter.ts';
 export { ApplyFailure } from './background/replica/apply-failure.ts';
 export { type AppliedLog, applyLog } from './background/replica/apply-log.ts';
-export { BackedUpSchema, dataRanges, definitionRanges, rangesOfObjects } from './catalog/backed-up-schema.ts';
+export type { ColumnarSettings } from './columnar/columnar-replicas.ts';
+export { ColumnarNode } from './columnar/nodes/columnar-node.ts';
+export type { NodeLinks, PartRequest } from './columnar/nodes/node-links.ts';
+export { withColumnarNodeList } from './columnar/nodes/node-list.ts';
+export type { NodeStatus } from './columnar/nodes/node-status.ts';
+export { generatedKeyOf } from './execution/ddl/compatibility/generated-key.ts';
+export { showCreateTable } from './execution/ddl/show-create.ts';
+export { OWN_TABLES } from './execution/ddl/statement-job.ts';
+export { ColumnsUnavailable, packFailure, unpackFailure } from './offload/failure.ts';
+export type { HelperSettings } from './offload/helper-pool.ts';
+export type { Offload } from './offload/offload.ts';
+export type { PartStream } from './offload/parts.ts';
+export { openSql, type SqlLayer, type SqlOptions } from './open-sql.ts';
+export { makePasswordKey } from './protocol/mysql/auth/authenticator.ts';
+export { hashCachingSha2Password } from './protocol/mysql/auth/caching-sha2-password.ts';
+export { hashNativePassword } from './protocol/mysql/auth/native-password.ts';
+export {
+  type Admission,
+  checkPlainPassword,
+  isStillAdmitted,
+  type PlainCredentials,
+} from './protocol/mysql/auth/plain-password.ts';
+export { boundBytes, boundText } from './protocol/mysql/messages/bound-parameters.ts';
+export { MySqlServer } from './protocol/mysql/mysql-server.ts';
+export { QueryStatistics } from './protocol/mysql/query-statistics.ts';
+export {
+  type CertificateRequest,
+  makeCertificate,
+  makeServerCertificate,
+} from './protocol/mysql/server-certificate.ts';
+export type { MySqlServerOptions, ProxyProtocolOptions, TlsCredentials } from './protocol/mysql/server-options.ts';
+export type {
+  BoundParameter,
+  ConnectionControl,
+  ConnectionIdentity,
+  ResultWriter,
+  SessionFactory,
+  SqlSession,
+} from './protocol/mysql/session-port.ts';
+export { hasNoBackslashEscapes } from './protocol/mysql/session-port.ts';
+export { BackedUpSchema, dataRanges, definitionRanges, rangesOfObjects } from './schema/catalog/backed-up-schema.ts';
 export {
   type BinlogNote,
   type BinlogSettings,
@@ -40,23 +80,23 @@ export {
   WRITES_FORMAT,
   type XaNote,
   ZONE_FORMAT,
-} from './catalog/binlog-records.ts';
-export { type BinlogSlot, readSlots } from './catalog/binlog-slots.ts';
-export { databasesAt } from './catalog/catalog.ts';
-export { type CatalogDatabase, CatalogSnapshot } from './catalog/catalog-snapshot.ts';
-export { type DdlJob, decodeJob, type LoggedForm } from './catalog/ddl-job.ts';
-export { readActiveVersion } from './catalog/feature-record.ts';
+} from './schema/catalog/binlog-records.ts';
+export { type BinlogSlot, readSlots } from './schema/catalog/binlog-slots.ts';
+export { databasesAt } from './schema/catalog/catalog.ts';
+export { type CatalogDatabase, CatalogSnapshot } from './schema/catalog/catalog-snapshot.ts';
+export { type DdlJob, decodeJob, type LoggedForm } from './schema/catalog/ddl-job.ts';
+export { readActiveVersion } from './schema/catalog/feature-record.ts';
 export {
   CLIENT_COLLATION,
   decodeSessionKind,
   readSessionKinds,
   type SessionSettings,
   sessionKindOfKey,
-} from './catalog/interned-settings.ts';
-export type { JobLease, JobLeases } from './catalog/job-lease.ts';
-export { decodeDatabase, decodeTable } from './catalog/meta-json.ts';
-export { definitionOf, type SchemaKey } from './catalog/meta-keys.ts';
-export { inTransaction } from './catalog/metadata-transaction.ts';
+} from './schema/catalog/interned-settings.ts';
+export type { JobLease, JobLeases } from './schema/catalog/job-lease.ts';
+export { decodeDatabase, decodeTable } from './schema/catalog/meta-json.ts';
+export { definitionOf, type SchemaKey } from './schema/catalog/meta-keys.ts';
+export { inTransaction } from './schema/catalog/metadata-transaction.ts';
 export {
   disableTtl,
   isSchemaKey,
@@ -69,36 +109,24 @@ export {
   suspendEvents,
   tableNameIn,
   whyNotEmpty,
-} from './catalog/restored-schema.ts';
-export { gatewayRecords } from './catalog/schema-records.ts';
-export { hasShoalData, hasTidbData } from './catalog/tidb-data.ts';
-export type { VirtualSchema, VirtualTable } from './catalog/virtual-schema.ts';
-export { type ClockHistory, type SkewedPeriod, whyTimeIsUnreliable } from './cluster/clock-history.ts';
-export { ClockSkew, MAX_SKEW_MS } from './cluster/clock-skew.ts';
-export type { ClusterMembers, DetailRequest, LoadMetric, MemberReport } from './cluster/cluster-members.ts';
-export type { ColumnarSettings } from './columnar/columnar-replicas.ts';
-export { ColumnarNode } from './columnar/nodes/columnar-node.ts';
-export type { NodeLinks, PartRequest } from './columnar/nodes/node-links.ts';
-export { withColumnarNodeList } from './columnar/nodes/node-list.ts';
-export type { NodeStatus } from './columnar/nodes/node-status.ts';
-export { generatedKeyOf } from './ddl/compatibility/generated-key.ts';
-export { showCreateTable } from './ddl/show-create.ts';
-export { OWN_TABLES } from './ddl/statement-job.ts';
-export type { ClientSession } from './dispatch/client-session.ts';
-export { NO_CLIENT, openInternalSession, type ResultRow, resultOf } from './dispatch/internal-session.ts';
-export type { SessionLayerOptions } from './dispatch/open-server-context.ts';
-export { SqlSessionFactory } from './dispatch/session-factory.ts';
-export { lockText, tablesById } from './monitoring/locks/lock-text.ts';
-export type { TransactionReport } from './monitoring/locks/transaction-reports.ts';
-export { ColumnsUnavailable, packFailure, unpackFailure } from './offload/failure.ts';
-export type { HelperSettings } from './offload/helper-pool.ts';
-export type { Offload } from './offload/offload.ts';
-export type { PartStream } from './offload/parts.ts';
-export { openSql, type SqlLayer, type SqlOptions } from './open-sql.ts';
-export type { AccountCredentials } from './privilege/account-store.ts';
-export type { LogReader } from './replication/binlog-reader.ts';
-export { channelRange } from './replication/channels/channel-records.ts';
-export { selectedText } from './replication/selection/selected-statement.ts';
+} from './schema/catalog/restored-schema.ts';
+export { gatewayRecords } from './schema/catalog/schema-records.ts';
+export { hasShoalData, hasTidbData } from './schema/catalog/tidb-data.ts';
+export type { VirtualSchema, VirtualTable } from './schema/catalog/virtual-schema.ts';
+export type { AccountCredentials } from './schema/privilege/account-store.ts';
+export { hasZoneDependentRules } from './schema/table/zone-dependence.ts';
+export { type ClockHistory, type SkewedPeriod, whyTimeIsUnreliable } from './session/cluster/clock-history.ts';
+export { ClockSkew, MAX_SKEW_MS } from './session/cluster/clock-skew.ts';
+export type { ClusterMembers, DetailRequest, LoadMetric, MemberReport } from './session/cluster/cluster-members.ts';
+export type { ClientSession } from './session/dispatch/client-session.ts';
+export { NO_CLIENT, openInternalSession, type ResultRow, resultOf } from './session/dispatch/internal-session.ts';
+export type { SessionLayerOptions } from './session/dispatch/open-server-context.ts';
+export { SqlSessionFactory } from './session/dispatch/session-factory.ts';
+export { lockText, tablesById } from './session/monitoring/locks/lock-text.ts';
+export type { TransactionReport } from './session/monitoring/locks/transaction-reports.ts';
+export type { LogReader } from './session/replication/binlog-reader.ts';
+export { channelRange } from './session/replication/channels/channel-records.ts';
+export { selectedText } from './session/replication/selection/selected-statement.ts';
 export {
   isInternalAccount,
   isSystemDatabase,
@@ -109,35 +137,15 @@ export {
   selectsDatabase,
   selectsObject,
   selectsPrivileges,
-} from './replication/selection/selection.ts';
-export { serverUuid } from './replication/server-uuid.ts';
-export type { Share as ResourceShare } from './resource-groups/share.ts';
-export { makePasswordKey } from './server/auth/authenticator.ts';
-export { hashCachingSha2Password } from './server/auth/caching-sha2-password.ts';
-export { hashNativePassword } from './server/auth/native-password.ts';
-export {
-  type Admission,
-  checkPlainPassword,
-  isStillAdmitted,
-  type PlainCredentials,
-} from './server/auth/plain-password.ts';
-export { MySqlServer } from './server/mysql-server.ts';
-export { boundBytes, boundText } from './server/protocol/bound-parameters.ts';
-export { QueryStatistics } from './server/query-statistics.ts';
-export { type CertificateRequest, makeCertificate, makeServerCertificate } from './server/server-certificate.ts';
-export type { MySqlServerOptions, ProxyProtocolOptions, TlsCredentials } from './server/server-options.ts';
-export type {
-  BoundParameter,
-  ConnectionControl,
-  ConnectionIdentity,
-  ResultWriter,
-  SessionFactory,
-  SqlSession,
-} from './server/session-port.ts';
-export { hasNoBackslashEscapes } from './server/session-port.ts';
-export { CapturingWriter } from './session/capture.ts';
-export { clusterTransactions } from './session/cluster-transactions.ts';
-export type { ServerContext } from './session/server-context.ts';
+} from './session/replication/selection/selection.ts';
+export { serverUuid } from './session/replication/server-uuid.ts';
+export type { Share as ResourceShare } from './session/resource-groups/share.ts';
+export { CapturingWriter } from './session/state/capture.ts';
+export { clusterTransactions } from './session/state/cluster-transactions.ts';
+export type { ServerContext } from './session/state/server-context.ts';
+export { type MysqlVersion, serverVersion, versionIdOf } from './session/variables/announced-version.ts';
+export { localeNumber } from './session/variables/locales.ts';
+export { parseSqlMode, sqlModeFromNumber, sqlModeNumber } from './session/variables/sql-mode.ts';
 export type {
   BackupOptions,
   BackupRecord,
@@ -171,7 +179,3 @@ export type {
   StreamDecoder,
   TransactionEnd,
 } from './statement/source-stream.ts';
-export { hasZoneDependentRules } from './table/zone-dependence.ts';
-export { type MysqlVersion, serverVersion, versionIdOf } from './variables/announced-version.ts';
-export { localeNumber } from './variables/locales.ts';
-export { parseSqlMode, sqlModeFromNumber, sqlModeNumber } from './variables/sql-mode.ts';

@@ -8,27 +8,27 @@ import { type EventFailureListener, EventScheduler } from './background/event-sc
 import { ChannelRunner } from './background/replica/channel-runner.ts';
 import type { BackfillFailureListener } from './background/spatial-backfill.ts';
 import { TtlScheduler } from './background/ttl-scheduler.ts';
-import { Catalog } from './catalog/catalog.ts';
-import { FeatureUpgrade, type FeatureUpgradeOptions } from './catalog/feature-upgrade.ts';
-import { autoIncrementKey, rowIdKey } from './catalog/meta-keys.ts';
-import { SchemaSync } from './catalog/schema-sync.ts';
 import { ColumnarQueries } from './columnar/columnar-queries.ts';
 import { ColumnarReplicas, type ColumnarSettings } from './columnar/columnar-replicas.ts';
 import { ColumnarRouter } from './columnar/columnar-router.ts';
 import { ColumnarNodes, type ColumnarNodesOptions } from './columnar/nodes/columnar-nodes.ts';
-import { addressOf, openServerContext, type SessionLayerOptions } from './dispatch/open-server-context.ts';
-import { SqlSessionFactory } from './dispatch/session-factory.ts';
+import { SqlPlanner } from './compiler/sql-planner.ts';
 import { createVirtualSchemas } from './infoschema/virtual-schemas.ts';
 import type { HelperSettings } from './offload/helper-pool.ts';
 import { Offload } from './offload/offload.ts';
-import { PlacementSync } from './placement/placement-sync.ts';
-import { SqlPlanner } from './planner/sql-planner.ts';
-import { SlotTracker } from './replication/slot-tracker.ts';
-import type { ServerContext } from './session/server-context.ts';
+import { Catalog } from './schema/catalog/catalog.ts';
+import { FeatureUpgrade, type FeatureUpgradeOptions } from './schema/catalog/feature-upgrade.ts';
+import { autoIncrementKey, rowIdKey } from './schema/catalog/meta-keys.ts';
+import { SchemaSync } from './schema/catalog/schema-sync.ts';
+import { PlacementSync } from './schema/placement/placement-sync.ts';
+import { StatisticsManager } from './schema/statistics/statistics-manager.ts';
+import { resumeIds } from './schema/table/resume-ids.ts';
+import { addressOf, openServerContext, type SessionLayerOptions } from './session/dispatch/open-server-context.ts';
+import { SqlSessionFactory } from './session/dispatch/session-factory.ts';
+import { SlotTracker } from './session/replication/slot-tracker.ts';
+import type { ServerContext } from './session/state/server-context.ts';
+import { loadGcSettings } from './session/variables/gc-settings.ts';
 import type { StreamDecoder } from './statement/source-stream.ts';
-import { StatisticsManager } from './statistics/statistics-manager.ts';
-import { resumeIds } from './table/resume-ids.ts';
-import { loadGcSettings } from './variables/gc-settings.ts';
 
 /**
  * How often a gateway polls for changes that other gateways made to accounts, grants, binlog settings and resource

@@ -64,42 +64,6 @@ export { areTikv, hasTikvStores } from './client/store-vendor.ts';
 export { tikvClusterViewOf } from './client/tikv-cluster-view.ts';
 export { overlayScanner } from './client/union-reader.ts';
 export { untilServed } from './client/until-served.ts';
-export { type ChangeBatch, decodeChanges, encodeChanges } from './columnar/change-batch.ts';
-export { type ColumnPart, NO_TEXT, type NumbersPart, valuesIn } from './columnar/column.ts';
-export { ColumnTable, CopyOutdated, type ResidentMemory } from './columnar/column-table.ts';
-export { Dictionary, entryAt, type TextEntries } from './columnar/dictionary.ts';
-export { limbCountOf, readLimbs, writeLimbs } from './columnar/limbs.ts';
-export { BLOCK_ROWS, PACK_ROWS } from './columnar/limits.ts';
-export {
-  dateOrigin,
-  fromInteger,
-  fromNumber,
-  hasUnsignedLimbs,
-  type NumberForm,
-  numberFormOf,
-  toInteger,
-  toNumber,
-  unitsPerDay,
-} from './columnar/number-form.ts';
-export type { NumbersSummary, PartSummary } from './columnar/part-summary.ts';
-export {
-  type PortableView,
-  portableView,
-  type ReadColumns,
-  SentItems,
-  ViewReceiver,
-} from './columnar/portable-view.ts';
-export type { SavedTable, TableStorage } from './columnar/saved-table.ts';
-export {
-  type CacheBudget,
-  cacheBudget,
-  PartCache,
-  releaseCache,
-  sharedMemory,
-} from './columnar/segments/part-cache.ts';
-export type { ValueCodec } from './columnar/segments/part-codec.ts';
-export { SegmentDamaged, type SegmentFile } from './columnar/segments/segment-file.ts';
-export type { BlockView, ReplicaView, RowTest, TableView } from './columnar/table-view.ts';
 export { type CompiledDag, compileDag, type PairSource } from './coprocessor/compile-dag.ts';
 export type {
   DagAggregation,

@@ -1,6 +1,6 @@
 /**
  * Provides the contents of a backup for RESTORE of single databases and tables. The SQL layer then creates the objects
- * (`sql/ddl/recovery/restored-objects.ts`).
+ * (`sql/execution/ddl/recovery/restored-objects.ts`).
  *
  * Without a recovery point, the rows come straight from the data files. With one, a scratch server loads the needed
  * tables and replays the binlog, so that neither the original names nor a half-replayed state appear in the cluster.

@@ -1,8 +1,8 @@
-import { resultCharsetOf } from '../../sql/server/protocol/result-charset.ts';
-import { PacketResultWriter } from '../../sql/server/protocol/result-writer.ts';
-import type { BoundParameter, SqlSession } from '../../sql/server/session-port.ts';
-import { Capability, Status } from '../../sql/server/wire/constants.ts';
-import { PacketBuffer } from '../../sql/server/wire/packet-buffer.ts';
+import { resultCharsetOf } from '../../sql/protocol/mysql/messages/result-charset.ts';
+import { PacketResultWriter } from '../../sql/protocol/mysql/messages/result-writer.ts';
+import type { BoundParameter, SqlSession } from '../../sql/protocol/mysql/session-port.ts';
+import { Capability, Status } from '../../sql/protocol/mysql/wire/constants.ts';
+import { PacketBuffer } from '../../sql/protocol/mysql/wire/packet-buffer.ts';
 
 /** A SQL session together with the packet buffer that its results are written to. */
 export class Client {

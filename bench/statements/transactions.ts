@@ -1,7 +1,7 @@
 /** sysbench's transactions, run by several concurrent clients. */
 
 import { fieldTypes } from '../../engine/index.ts';
-import type { BoundParameter } from '../../sql/server/session-port.ts';
+import type { BoundParameter } from '../../sql/protocol/mysql/session-port.ts';
 import type { Client } from './client.ts';
 
 const BIGINT = fieldTypes.bigint();

@@ -1,6 +1,6 @@
 /**
  * Produces the binlog entries for objects that a schema change has recovered, as FLASHBACK TABLE does. The change
- * commits a list of steps (`sql/ddl/recovery/logged-objects.ts`), each of which is a statement or the rows of a table.
+ * commits a list of steps (`sql/execution/ddl/recovery/logged-objects.ts`), each of which is a statement or the rows of a table.
  *
  * There may be any number of rows, so they are divided into transactions of limited size, and each entry is produced
  * only when the previous one has been appended. Checkpoints lie between commits, so a restart repeats all of them.

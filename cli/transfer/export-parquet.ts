@@ -4,7 +4,7 @@ import * as writing from 'hyparquet-writer';
 import type { FieldPacket } from 'mysql2';
 import { defined, version } from '../../base/index.ts';
 import { DateTime, type Datum, Decimal, type FieldType, fieldTypes, UTC } from '../../engine/index.ts';
-import { ParquetOutput } from '../../sql/files/parquet/index.ts';
+import { ParquetOutput } from '../../sql/execution/files/parquet/index.ts';
 import type { Encoder } from './export-formats.ts';
 
 /** The column types of the MySQL protocol. */

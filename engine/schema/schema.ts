@@ -1,7 +1,7 @@
 /**
  * The immutable schema model: the definition of a database, table, column or index at one schema version. The SQL
  * layer, the coprocessor, columnar replicas and the binlog share it. Its stored JSON form follows TiDB's meta encoding
- * (`sql/catalog`).
+ * (`sql/schema/catalog`).
  */
 
 import type { ColumnId, DatabaseId, IndexId, TableId } from '../../base/index.ts';

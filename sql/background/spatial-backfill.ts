@@ -6,11 +6,11 @@
 import type { Clock } from '../../base/index.ts';
 import { lacksSpatialEntries, type TableInfo } from '../../engine/index.ts';
 import { quoteIdentifier } from '../../parser/index.ts';
-import type { Catalog } from '../catalog/catalog.ts';
-import { UNION_OPTION } from '../catalog/merged-tables.ts';
-import type { ClientSession } from '../dispatch/client-session.ts';
-import { openInternalSession, resultOf } from '../dispatch/internal-session.ts';
-import type { SqlSessionFactory } from '../dispatch/session-factory.ts';
+import type { Catalog } from '../schema/catalog/catalog.ts';
+import { UNION_OPTION } from '../schema/catalog/merged-tables.ts';
+import type { ClientSession } from '../session/dispatch/client-session.ts';
+import { openInternalSession, resultOf } from '../session/dispatch/internal-session.ts';
+import type { SqlSessionFactory } from '../session/dispatch/session-factory.ts';
 import { STRICT_COMPATIBILITY } from '../statement/compatibility.ts';
 
 const RETRY_MS = 60_000;

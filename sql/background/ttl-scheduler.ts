@@ -6,20 +6,20 @@
 
 import { type Logger, PeriodicTask, pause, reportIfBug, Task } from '../../base/index.ts';
 import { identityOf, SqlError, type TableInfo } from '../../engine/index.ts';
-import type { Catalog } from '../catalog/catalog.ts';
-import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
-import { isSameLease } from '../catalog/job-lease.ts';
-import { inTransaction } from '../catalog/metadata-transaction.ts';
-import { isActive, isFractional, ttlOf } from '../catalog/table-ttl.ts';
-import type { ClientSession } from '../dispatch/client-session.ts';
-import { openInternalSession } from '../dispatch/internal-session.ts';
-import type { SqlSessionFactory } from '../dispatch/session-factory.ts';
-import { readChannels } from '../replication/channels/channel-records.ts';
-import type { ServerContext } from '../session/server-context.ts';
+import type { Catalog } from '../schema/catalog/catalog.ts';
+import type { CatalogSnapshot } from '../schema/catalog/catalog-snapshot.ts';
+import { isSameLease } from '../schema/catalog/job-lease.ts';
+import { inTransaction } from '../schema/catalog/metadata-transaction.ts';
+import { isActive, isFractional, ttlOf } from '../schema/catalog/table-ttl.ts';
+import type { ClientSession } from '../session/dispatch/client-session.ts';
+import { openInternalSession } from '../session/dispatch/internal-session.ts';
+import type { SqlSessionFactory } from '../session/dispatch/session-factory.ts';
+import { readChannels } from '../session/replication/channels/channel-records.ts';
+import type { ServerContext } from '../session/state/server-context.ts';
+import { timeZoneOf } from '../session/variables/time-zone.ts';
+import { isInTtlWindow } from '../session/variables/ttl-settings.ts';
+import { requireVariable } from '../session/variables/variable-definition.ts';
 import { RESTORE_LOCK } from '../statement/backups.ts';
-import { timeZoneOf } from '../variables/time-zone.ts';
-import { isInTtlWindow } from '../variables/ttl-settings.ts';
-import { requireVariable } from '../variables/variable-definition.ts';
 import { deleteTtlStatus, putTtlJob, readTtlStatus, readTtlStatuses, type TtlJob } from './ttl-records.ts';
 import { type ExpiringTable, expiringTable, isJobOf, type RowBatch, TtlWorker } from './ttl-worker.ts';
 

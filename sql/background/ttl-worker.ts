@@ -21,14 +21,14 @@ import {
   timestampToUtc,
 } from '../../engine/index.ts';
 import { quoteIdentifier, quoteString } from '../../parser/index.ts';
-import type { Catalog } from '../catalog/catalog.ts';
-import { isActive, type TableTtl, ttlColumn, ttlOf } from '../catalog/table-ttl.ts';
-import type { ClientSession } from '../dispatch/client-session.ts';
-import { resultOf } from '../dispatch/internal-session.ts';
-import { CapturingWriter } from '../session/capture.ts';
-import { tableCodec } from '../table/table-codec.ts';
-import { recordsInKeyOrder } from '../table/table-scan.ts';
-import { offsetText } from '../variables/ttl-settings.ts';
+import type { Catalog } from '../schema/catalog/catalog.ts';
+import { isActive, type TableTtl, ttlColumn, ttlOf } from '../schema/catalog/table-ttl.ts';
+import { tableCodec } from '../schema/table/table-codec.ts';
+import { recordsInKeyOrder } from '../schema/table/table-scan.ts';
+import type { ClientSession } from '../session/dispatch/client-session.ts';
+import { resultOf } from '../session/dispatch/internal-session.ts';
+import { CapturingWriter } from '../session/state/capture.ts';
+import { offsetText } from '../session/variables/ttl-settings.ts';
 import type { TtlJob } from './ttl-records.ts';
 
 /** A job yields to applications on lock conflicts, and does not depend on the global values of these variables. */

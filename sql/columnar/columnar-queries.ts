@@ -6,14 +6,14 @@
 
 import { chain, defined, type ValueOrPromise } from '../../base/index.ts';
 import { type Batch, type FieldType, type Operator, sqlErrors } from '../../engine/index.ts';
-import { SelectPlan } from '../executor/select-plan.ts';
+import { SelectPlan } from '../execution/executor/select-plan.ts';
 import { ColumnsUnavailable } from '../offload/failure.ts';
 import type { TableRows } from '../offload/plan-weight.ts';
 import { type Execution, relayOf } from '../offload/relay.ts';
-import { readEngines } from '../plan/read-engines.ts';
-import type { ResultWriter } from '../server/session-port.ts';
-import type { PlanOffload } from '../session/plan-offload.ts';
-import type { RunningSession, StatementRun } from '../session/statement-run.ts';
+import { readEngines } from '../planning/plan/read-engines.ts';
+import type { ResultWriter } from '../protocol/mysql/session-port.ts';
+import type { PlanOffload } from '../session/state/plan-offload.ts';
+import type { RunningSession, StatementRun } from '../session/state/statement-run.ts';
 import type { ExecutablePlan, StatementOutcome } from '../statement/statement-context.ts';
 import type { ColumnarRouter } from './columnar-router.ts';
 import { repeatsParts, rowsOf } from './engine-choice.ts';

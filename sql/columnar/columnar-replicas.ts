@@ -17,13 +17,13 @@ import {
 } from '../../base/index.ts';
 import type { TableInfo } from '../../engine/index.ts';
 import type { ChangeFeed, Storage } from '../../tikv-lite/index.ts';
-import type { Catalog } from '../catalog/catalog.ts';
-import { columnarReplicasOf } from '../catalog/columnar-replicas.ts';
-import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import { ColumnsUnavailable } from '../offload/failure.ts';
 import { HelperHost } from '../offload/helper-host.ts';
 import { ReadProxy } from '../offload/read-proxy.ts';
-import type { ColumnarReplicaStatus, ColumnarStatus } from '../session/columnar-status.ts';
+import type { Catalog } from '../schema/catalog/catalog.ts';
+import { columnarReplicasOf } from '../schema/catalog/columnar-replicas.ts';
+import { isTemporaryTable } from '../schema/catalog/temporary-ids.ts';
+import type { ColumnarReplicaStatus, ColumnarStatus } from '../session/state/columnar-status.ts';
 import { AutomaticTables, type Budget } from './automatic-tables.ts';
 import { FIRST_RETRY_MS, LINGER_MS, MAX_RETRY_MS, POLL_MS, STEADY_MS, STOPPING_MS, TRIM_MS } from './limits.ts';
 import type { NodeTable } from './nodes/node-status.ts';

@@ -5,11 +5,11 @@
 
 import type { Ts } from '../../base/index.ts';
 import type { TableInfo } from '../../engine/index.ts';
-import { columnarReplicasOf } from '../catalog/columnar-replicas.ts';
 import type { QueryHost } from '../offload/hosted-query.ts';
 import type { PartSource } from '../offload/parts.ts';
 import type { ShardedReplicas } from '../offload/task.ts';
-import type { ColumnarReplicaStatus, ColumnarStatus } from '../session/columnar-status.ts';
+import { columnarReplicasOf } from '../schema/catalog/columnar-replicas.ts';
+import type { ColumnarReplicaStatus, ColumnarStatus } from '../session/state/columnar-status.ts';
 import type { ColumnarReplicas, Patience } from './columnar-replicas.ts';
 import type { ColumnarNodes } from './nodes/columnar-nodes.ts';
 

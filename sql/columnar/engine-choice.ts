@@ -4,10 +4,10 @@
  */
 
 import { sqlErrors, type TableInfo } from '../../engine/index.ts';
-import type { PreparedPlan } from '../binder/prepare-query.ts';
-import { columnarReplicasOf } from '../catalog/columnar-replicas.ts';
-import { isTemporaryTable } from '../catalog/temporary-ids.ts';
-import { findsRecords, type PhysicalPlan, physicalChildren } from '../plan/physical-plan.ts';
+import type { PreparedPlan } from '../planning/binder/prepare-query.ts';
+import { findsRecords, type PhysicalPlan, physicalChildren } from '../planning/plan/physical-plan.ts';
+import { columnarReplicasOf } from '../schema/catalog/columnar-replicas.ts';
+import { isTemporaryTable } from '../schema/catalog/temporary-ids.ts';
 import { MANY_ROWS } from './limits.ts';
 
 export interface AvailableReplicas {

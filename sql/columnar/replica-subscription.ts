@@ -5,15 +5,10 @@
 
 import { type Clock, type KeyRange, MAX_TS, type TableId, type TemporaryFiles, type Ts } from '../../base/index.ts';
 import { isRecordKey, recordRange, tableIdOfKey } from '../../engine/index.ts';
-import {
-  type ChangeFeed,
-  type CommittedChange,
-  encodeChanges,
-  type FeedSubscription,
-  isOrderRecord,
-} from '../../tikv-lite/index.ts';
+import { type ChangeFeed, type CommittedChange, type FeedSubscription, isOrderRecord } from '../../tikv-lite/index.ts';
 import { IDLE_RESOLVE_MS } from './limits.ts';
 import type { PhysicalReplica, ReplicaGroup } from './physical-replica.ts';
+import { encodeChanges } from './storage/change-batch.ts';
 
 export interface SubscriptionOptions {
   readonly clock: Clock;

@@ -5,7 +5,7 @@
  */
 
 import { type Datum, HANDLE_START, type PackedRows, type TableInfo } from '../../engine/index.ts';
-import type { ChangeBatch } from '../../tikv-lite/index.ts';
+import type { ChangeBatch } from './storage/change-batch.ts';
 
 /** Shard number `index` out of `of` shards, counted from 0. */
 export interface Shard {

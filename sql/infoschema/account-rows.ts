@@ -3,8 +3,8 @@
  * server started.
  */
 
-import { type AccountActivity, StatementTotals } from '../monitoring/account-activity.ts';
-import type { Process } from '../monitoring/process-list.ts';
+import { type AccountActivity, StatementTotals } from '../session/monitoring/account-activity.ts';
+import type { Process } from '../session/monitoring/process-list.ts';
 import { picoseconds } from './statement-rows.ts';
 import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
 

@@ -1,4 +1,4 @@
-/** The part of the catalog that the system schemas describe. `sql/catalog` implements it. */
+/** The part of the catalog that the system schemas describe. `sql/schema/catalog` implements it. */
 
 import type { DatabaseInfo, TableInfo } from '../../engine/index.ts';
 import type { ProgramInfo } from '../statement/program-info.ts';

@@ -1,9 +1,9 @@
 /** The rows of information_schema.COLUMNS. */
 
 import type { ColumnInfo, FieldType, TableInfo } from '../../engine/index.ts';
-import { typeText } from '../ddl/show-create.ts';
-import { isViewValid } from '../ddl/view-references.ts';
-import { columnInZone } from '../table/zoned-default.ts';
+import { typeText } from '../execution/ddl/show-create.ts';
+import { isViewValid } from '../execution/ddl/view-references.ts';
+import { columnInZone } from '../schema/table/zoned-default.ts';
 import { characterLengths, columnKey, defaultText, escapedText, extraText, numericPrecision } from './column-text.ts';
 import { passing } from './name-index.ts';
 import { type ColumnFunctions, rowBuilder, type VirtualContext, type VirtualRow } from './virtual-rows.ts';

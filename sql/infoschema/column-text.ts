@@ -16,8 +16,8 @@ import {
   realText,
   setText,
   timeText,
-} from '../server/protocol/value-text.ts';
-import { promotedKey } from '../table/promoted-key.ts';
+} from '../protocol/mysql/messages/value-text.ts';
+import { promotedKey } from '../schema/table/promoted-key.ts';
 
 function fraction(type: FieldType): string {
   return type.scale > 0 ? `(${type.scale})` : '';

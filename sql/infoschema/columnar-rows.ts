@@ -4,8 +4,8 @@
  */
 
 import type { TableInfo } from '../../engine/index.ts';
-import { columnarReplicasOf } from '../catalog/columnar-replicas.ts';
-import type { ColumnarReplicaStatus } from '../session/columnar-status.ts';
+import { columnarReplicasOf } from '../schema/catalog/columnar-replicas.ts';
+import type { ColumnarReplicaStatus } from '../session/state/columnar-status.ts';
 import type { RowProvider, RowProviders, VirtualContext } from './virtual-rows.ts';
 
 const NO_COPY: ColumnarReplicaStatus = {

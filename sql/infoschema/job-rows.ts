@@ -1,8 +1,8 @@
 /** The rows of information_schema.DDL_JOBS, with TiDB's columns. */
 
 import { DateTime } from '../../engine/index.ts';
-import type { DdlJob } from '../catalog/ddl-job.ts';
-import { listJobs } from '../catalog/job-list.ts';
+import type { DdlJob } from '../schema/catalog/ddl-job.ts';
+import { listJobs } from '../schema/catalog/job-list.ts';
 import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
 
 const MICROS = 1000;

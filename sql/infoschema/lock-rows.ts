@@ -5,15 +5,15 @@
 
 import { chain, type Key, physicalMsOf, type Ts } from '../../base/index.ts';
 import { DateTime } from '../../engine/index.ts';
-import { hex } from '../cluster/region-keys.ts';
-import { lockText, tablesById } from '../monitoring/locks/lock-text.ts';
+import { hex } from '../session/cluster/region-keys.ts';
+import { lockText, tablesById } from '../session/monitoring/locks/lock-text.ts';
 import {
   coversKey,
   type ReportedLock,
   type ReportedWait,
   type TransactionReport,
-} from '../monitoring/locks/transaction-reports.ts';
-import { clusterTransactions } from '../session/cluster-transactions.ts';
+} from '../session/monitoring/locks/transaction-reports.ts';
+import { clusterTransactions } from '../session/state/cluster-transactions.ts';
 import { mayKnow, type RowProvider, type RowProviders, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
 
 const MAX_KEY_BYTES_IN_ID = 40;

@@ -1,9 +1,9 @@
 /** The server's logs as tables: those of the mysql schema, TiDB's slow_query, and the audit log. */
 
 import { DateTime, sqlErrors } from '../../engine/index.ts';
-import type { AuditEvent } from '../monitoring/logs/audit-log.ts';
-import { userHost, userOf } from '../monitoring/logs/logged-session.ts';
-import type { SlowStatement } from '../monitoring/logs/slow-log.ts';
+import type { AuditEvent } from '../session/monitoring/logs/audit-log.ts';
+import { userHost, userOf } from '../session/monitoring/logs/logged-session.ts';
+import type { SlowStatement } from '../session/monitoring/logs/slow-log.ts';
 import { mayKnow, type RowProviders, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
 
 function timeOfMicros(micros: number, { statement }: VirtualContext): DateTime | null {

@@ -2,8 +2,8 @@
 
 import { sqlErrors } from '../../engine/index.ts';
 import { PdError } from '../../pd/index.ts';
-import type { MemberReport } from '../cluster/cluster-members.ts';
-import { shownSetting } from '../cluster/scheduling-names.ts';
+import type { MemberReport } from '../session/cluster/cluster-members.ts';
+import { shownSetting } from '../session/cluster/scheduling-names.ts';
 import { localTime, uptime } from './region-rows.ts';
 import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
 

@@ -1,7 +1,7 @@
 /** Finds the objects whose names pass pushed-down filters. An index uses a hash lookup if a filter is an equality. */
 
 import { type Collation, fieldTypes, type GroupKey, groupKeyOf } from '../../engine/index.ts';
-import type { ColumnFilter } from '../catalog/virtual-schema.ts';
+import type { ColumnFilter } from '../schema/catalog/virtual-schema.ts';
 
 interface Named {
   readonly name: string;

@@ -11,9 +11,9 @@ import {
   type TableInfo,
 } from '../../engine/index.ts';
 import { quoteIdentifier } from '../../parser/index.ts';
-import { policyOf } from '../placement/placed-table.ts';
-import { PAGE_BYTES } from '../statistics/table-summary.ts';
-import { eachPage } from '../table/table-scan.ts';
+import { policyOf } from '../schema/placement/placed-table.ts';
+import { PAGE_BYTES } from '../schema/statistics/table-summary.ts';
+import { eachPage } from '../schema/table/table-scan.ts';
 import { tableRowBuilder } from './table-rows.ts';
 import type { VirtualContext, VirtualRow } from './virtual-rows.ts';
 import { storedTables } from './wanted-tables.ts';

@@ -1,7 +1,7 @@
 /** The performance_schema tables about the server as a whole: variables, status and instrumentation setup. */
 
 import { Json, type JsonNode, sqlErrors } from '../../engine/index.ts';
-import { variableDefinitions, variableText } from '../variables/variable-definition.ts';
+import { variableDefinitions, variableText } from '../session/variables/variable-definition.ts';
 import { passing } from './name-index.ts';
 import { statusVariables } from './status-variables.ts';
 import { mayKnow, type RowProviders, type VirtualContext, type VirtualRow } from './virtual-rows.ts';

@@ -1,6 +1,6 @@
 /** The rows of information_schema.placement_policies, with TiDB's columns. */
 
-import { newestPolicies } from '../catalog/policy-store.ts';
+import { newestPolicies } from '../schema/catalog/policy-store.ts';
 import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
 
 async function policies({ server }: VirtualContext): Promise<VirtualRow[]> {

@@ -1,10 +1,10 @@
 /** Accounts and grants as tables: information_schema.*_PRIVILEGES and the grant tables of the mysql schema. */
 
 import { Json } from '../../engine/index.ts';
-import { metadataOf, userAttributes } from '../privilege/account-options.ts';
-import { type Account, accountName, type Grant, splitAccountName } from '../privilege/account-store.ts';
-import { allPrivilegesAt, routineOf } from '../privilege/grants.ts';
-import { GLOBAL_PRIVILEGES, listedDynamicPrivileges } from '../privilege/privilege-names.ts';
+import { metadataOf, userAttributes } from '../schema/privilege/account-options.ts';
+import { type Account, accountName, type Grant, splitAccountName } from '../schema/privilege/account-store.ts';
+import { allPrivilegesAt, routineOf } from '../schema/privilege/grants.ts';
+import { GLOBAL_PRIVILEGES, listedDynamicPrivileges } from '../schema/privilege/privilege-names.ts';
 import type { StatementAccess } from '../statement/statement-access.ts';
 import { timeOf } from './lock-rows.ts';
 import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';

@@ -1,10 +1,10 @@
 /** The information_schema tables about stored programs: ROUTINES, PARAMETERS, TRIGGERS and EVENTS. */
 
 import { DateTime, type FieldType, findTimeZone, identityOf, type TimeZone } from '../../engine/index.ts';
-import { declaredType } from '../binder/bind-stored-call.ts';
-import { parsedProgram } from '../binder/parsed-program.ts';
-import { returnsText } from '../ddl/program-text.ts';
-import { readsRoutine, seesRoutine } from '../privilege/program-privileges.ts';
+import { returnsText } from '../execution/ddl/program-text.ts';
+import { declaredType } from '../planning/binder/bind-stored-call.ts';
+import { parsedProgram } from '../planning/binder/parsed-program.ts';
+import { readsRoutine, seesRoutine } from '../schema/privilege/program-privileges.ts';
 import type { ProgramInfo, ProgramKind, TriggerInfo } from '../statement/program-info.ts';
 import type { StatementAccess } from '../statement/statement-access.ts';
 import { characterLengths, numericPrecision } from './column-text.ts';

@@ -3,7 +3,7 @@
 import { physicalMsOf } from '../../base/index.ts';
 import { DateTime } from '../../engine/index.ts';
 import { readRetention } from '../../tikv-lite/index.ts';
-import { listRecycled, oldestRecoverable, type RecycledObject } from '../catalog/recycle-bin.ts';
+import { listRecycled, oldestRecoverable, type RecycledObject } from '../schema/catalog/recycle-bin.ts';
 import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
 
 const MICROS_PER_MS = 1000;

@@ -15,9 +15,9 @@ import {
 } from '../../engine/index.ts';
 import { FLOW_KINDS, type HotRegionAnswer, PdError, type StoreBalance } from '../../pd/index.ts';
 import type { ClusterView, RegionStatus, StoreStatus } from '../../tikv-lite/index.ts';
-import { sqlErrorOfPd } from '../cluster/pd-errors.ts';
-import { shownFigures } from '../cluster/region-figures.ts';
-import { regionKeyHex } from '../cluster/region-keys.ts';
+import { sqlErrorOfPd } from '../session/cluster/pd-errors.ts';
+import { shownFigures } from '../session/cluster/region-figures.ts';
+import { regionKeyHex } from '../session/cluster/region-keys.ts';
 import type { RowProvider, RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
 
 const GIB = 2 ** 30;

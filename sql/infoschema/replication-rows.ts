@@ -1,10 +1,10 @@
 /** The rows of performance_schema's replication tables. A channel has one receiver and one applier worker. */
 
 import { DateTime } from '../../engine/index.ts';
-import type { ChannelError } from '../replication/channels/channel-records.ts';
-import { type ChannelStatus, channelStatuses } from '../replication/channels/channel-status.ts';
-import { ruleText } from '../replication/channels/replication-filter.ts';
-import { heartbeatSeconds } from '../replication/channels/source-settings.ts';
+import type { ChannelError } from '../session/replication/channels/channel-records.ts';
+import { type ChannelStatus, channelStatuses } from '../session/replication/channels/channel-status.ts';
+import { ruleText } from '../session/replication/channels/replication-filter.ts';
+import { heartbeatSeconds } from '../session/replication/channels/source-settings.ts';
 import { timeOf } from './lock-rows.ts';
 import type { RowProvider, RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
 

@@ -3,7 +3,7 @@
  * queries.
  */
 
-import { actionText, queryLimitText } from '../resource-groups/resource-group.ts';
+import { actionText, queryLimitText } from '../session/resource-groups/resource-group.ts';
 import { timeOf } from './lock-rows.ts';
 import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
 

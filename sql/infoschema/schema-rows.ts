@@ -1,9 +1,9 @@
 /** The information_schema tables about databases, indexes, constraints and views, and the list of related providers. */
 
 import type { ForeignKeyInfo, TableInfo } from '../../engine/index.ts';
-import { isUpdatable } from '../binder/updatable-view.ts';
-import { virtualSchemaInfo } from '../catalog/virtual-schema.ts';
-import { tablesOf } from '../ddl/view-references.ts';
+import { tablesOf } from '../execution/ddl/view-references.ts';
+import { isUpdatable } from '../planning/binder/updatable-view.ts';
+import { virtualSchemaInfo } from '../schema/catalog/virtual-schema.ts';
 import { columns } from './column-rows.ts';
 import { escapedText } from './column-text.ts';
 import { partitions } from './partition-rows.ts';

@@ -2,11 +2,11 @@
 
 import { allCharsets, allCollations } from '../../engine/index.ts';
 import { NONRESERVED_WORDS, RESERVED_WORDS } from '../../parser/index.ts';
-import { bytesAfter, fileNumber, readSlots } from '../catalog/binlog-slots.ts';
-import { runningJobsOf } from '../catalog/job-list.ts';
-import { locksOf } from '../catalog/xa-records.ts';
-import { type ProcessEntry, processEntry } from '../cluster/gateway-group.ts';
-import { ageSecondsOf, xidText } from '../session/xa-transactions.ts';
+import { bytesAfter, fileNumber, readSlots } from '../schema/catalog/binlog-slots.ts';
+import { runningJobsOf } from '../schema/catalog/job-list.ts';
+import { locksOf } from '../schema/catalog/xa-records.ts';
+import { type ProcessEntry, processEntry } from '../session/cluster/gateway-group.ts';
+import { ageSecondsOf, xidText } from '../session/state/xa-transactions.ts';
 import { mayKnow, type RowProviders, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
 
 function* characterSets(): Generator<VirtualRow> {

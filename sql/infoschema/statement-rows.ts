@@ -5,7 +5,7 @@
 
 import { createHash } from 'node:crypto';
 import { DateTime } from '../../engine/index.ts';
-import type { StatementSummary } from '../monitoring/statement-summaries.ts';
+import type { StatementSummary } from '../session/monitoring/statement-summaries.ts';
 import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
 
 /** performance_schema counts picoseconds. */

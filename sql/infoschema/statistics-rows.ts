@@ -4,9 +4,9 @@
  */
 
 import { DateTime, type IndexInfo, isOrderedIndex, type TableInfo } from '../../engine/index.ts';
-import { fullAccess } from '../privilege/account-access.ts';
-import { histogramJson } from '../statistics/histogram.ts';
-import { PAGE_BYTES, type TableSummary } from '../statistics/table-summary.ts';
+import { fullAccess } from '../schema/privilege/account-access.ts';
+import { histogramJson } from '../schema/statistics/histogram.ts';
+import { PAGE_BYTES, type TableSummary } from '../schema/statistics/table-summary.ts';
 import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
 import { type Located, type NameColumns, storedTables, type Visibility } from './wanted-tables.ts';
 

@@ -2,10 +2,10 @@
 
 import type { ValueOrPromise } from '../../base/index.ts';
 import { DateTime, type Datum, sqlErrors, type TableInfo, type TimeZone } from '../../engine/index.ts';
-import { createOptions, engineOf, rowFormatOf, shardingInfo } from '../ddl/table-options.ts';
-import { isViewValid } from '../ddl/view-references.ts';
-import { policyOf } from '../placement/placed-table.ts';
-import type { TableSummary } from '../statistics/table-summary.ts';
+import { createOptions, engineOf, rowFormatOf, shardingInfo } from '../execution/ddl/table-options.ts';
+import { isViewValid } from '../execution/ddl/view-references.ts';
+import { policyOf } from '../schema/placement/placed-table.ts';
+import type { TableSummary } from '../schema/statistics/table-summary.ts';
 import { type ColumnFunctions, rowBuilder, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
 import { findTable, indexesOf, type Located, wantedTables } from './wanted-tables.ts';
 

@@ -4,8 +4,8 @@
  */
 
 import { physicalMsOf } from '../../base/index.ts';
-import type { Process } from '../monitoring/process-list.ts';
-import { statementEvent } from '../monitoring/statement-events.ts';
+import type { Process } from '../session/monitoring/process-list.ts';
+import { statementEvent } from '../session/monitoring/statement-events.ts';
 import { picoseconds } from './statement-rows.ts';
 import { mayKnow, type RowProviders, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
 

@@ -3,7 +3,7 @@
 import { type Datum, identityOf, parseDateTime } from '../../engine/index.ts';
 import { readTtlHistory, readTtlStatuses, type TtlJob } from '../background/ttl-records.ts';
 import { whyTtlIsPaused } from '../background/ttl-scheduler.ts';
-import { ttlOf, whyInactive } from '../catalog/table-ttl.ts';
+import { ttlOf, whyInactive } from '../schema/catalog/table-ttl.ts';
 import { timeOf } from './lock-rows.ts';
 import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
 

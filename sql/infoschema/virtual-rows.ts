@@ -2,10 +2,10 @@
 
 import type { ValueOrPromise } from '../../base/index.ts';
 import type { ColumnInfo, Datum, TableInfo } from '../../engine/index.ts';
-import type { PushedFilters } from '../catalog/virtual-schema.ts';
-import type { ServerContext } from '../session/server-context.ts';
+import type { PushedFilters } from '../schema/catalog/virtual-schema.ts';
+import type { StatisticsManager } from '../schema/statistics/statistics-manager.ts';
+import type { ServerContext } from '../session/state/server-context.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
-import type { StatisticsManager } from '../statistics/statistics-manager.ts';
 import type { CatalogView } from './catalog-view.ts';
 
 /** The state that a provider can read. */

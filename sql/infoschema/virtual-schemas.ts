@@ -5,8 +5,8 @@
 
 import { chain, defined } from '../../base/index.ts';
 import { STOPWORDS } from '../../engine/index.ts';
-import type { VirtualSchema, VirtualTable } from '../catalog/virtual-schema.ts';
-import type { ServerContext } from '../session/server-context.ts';
+import type { VirtualSchema, VirtualTable } from '../schema/catalog/virtual-schema.ts';
+import type { ServerContext } from '../session/state/server-context.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
 import { accountRows } from './account-rows.ts';
 import type { CatalogView } from './catalog-view.ts';

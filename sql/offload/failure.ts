@@ -5,14 +5,14 @@
 
 import { ExpectedError } from '../../base/index.ts';
 import { SqlError } from '../../engine/index.ts';
-import { SegmentDamaged, TransactionError, type TransactionErrorKind } from '../../tikv-lite/index.ts';
+import { TransactionError, type TransactionErrorKind } from '../../tikv-lite/index.ts';
 import { pack, unpack } from './packing.ts';
 
 /**
  * A columnar replica is unavailable or cannot serve the requested timestamp. The query can fall back to the row store.
  */
 export class ColumnsUnavailable extends ExpectedError {
-  override readonly name = 'ColumnsUnavailable';
+  override readonly name: string = 'ColumnsUnavailable';
 }
 
 type PackedFailure =
@@ -33,7 +33,7 @@ function describe(error: unknown): PackedFailure {
   if (error instanceof TransactionError) {
     return { kind: 'transaction', of: error.kind, message: error.message, key: error.key };
   }
-  if (error instanceof ColumnsUnavailable || error instanceof SegmentDamaged) {
+  if (error instanceof ColumnsUnavailable) {
     return { kind: 'columns', message: error.message };
   }
   return error instanceof Error

@@ -14,11 +14,11 @@ import {
   type ValueOrPromise,
 } from '../../base/index.ts';
 import type { Batch, Operator } from '../../engine/index.ts';
-import type { PreparedPlan } from '../binder/prepare-query.ts';
-import { compileWith, type PlanCompiler } from '../executor/compile-plan.ts';
-import { CompiledQuery } from '../executor/compiled-query.ts';
-import { analyzeQuery, treeBatch } from '../explain/analyzed-query.ts';
-import type { StatementRun } from '../session/statement-run.ts';
+import { compileWith, type PlanCompiler } from '../execution/executor/compile-plan.ts';
+import { CompiledQuery } from '../execution/executor/compiled-query.ts';
+import { analyzeQuery, treeBatch } from '../execution/explain/analyzed-query.ts';
+import type { PreparedPlan } from '../planning/binder/prepare-query.ts';
+import type { StatementRun } from '../session/state/statement-run.ts';
 import { MemoryAccount } from '../statement/memory-account.ts';
 import { packFailure, unpackFailure } from './failure.ts';
 import { type Frame, Link } from './link.ts';

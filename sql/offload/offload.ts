@@ -5,10 +5,10 @@
 
 import { chain, type Env, type ValueOrPromise } from '../../base/index.ts';
 import type { Datum } from '../../engine/index.ts';
-import { SelectPlan } from '../executor/select-plan.ts';
-import type { ResultWriter } from '../server/session-port.ts';
-import type { PlanOffload } from '../session/plan-offload.ts';
-import type { RunningSession, StatementRun } from '../session/statement-run.ts';
+import { SelectPlan } from '../execution/executor/select-plan.ts';
+import type { ResultWriter } from '../protocol/mysql/session-port.ts';
+import type { PlanOffload } from '../session/state/plan-offload.ts';
+import type { RunningSession, StatementRun } from '../session/state/statement-run.ts';
 import type { ExecutablePlan, StatementOutcome } from '../statement/statement-context.ts';
 import { HelperPool, type HelperSettings } from './helper-pool.ts';
 import { HEAVY_MICROS, MAX_PATTERN_TICKS_IN_SERVER, WORTH_WAITING_MICROS } from './limits.ts';

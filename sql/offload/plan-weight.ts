@@ -1,11 +1,11 @@
 /** Estimates how much of the server's CPU time would be saved by running a query in a child process. */
 
 import type { Datum, Expression } from '../../engine/index.ts';
-import type { PreparedPlan } from '../binder/prepare-query.ts';
-import { MICROS_PER_UNIT, RELAYED_READ, TRANSFERRED_ROW } from '../optimizer/cost-units.ts';
-import { PhysicalCosts, sumCosts } from '../optimizer/physical-cost.ts';
-import { isRestricted } from '../plan/key-ranges.ts';
-import { findsRecords } from '../plan/physical-plan.ts';
+import type { PreparedPlan } from '../planning/binder/prepare-query.ts';
+import { MICROS_PER_UNIT, RELAYED_READ, TRANSFERRED_ROW } from '../planning/optimizer/cost-units.ts';
+import { PhysicalCosts, sumCosts } from '../planning/optimizer/physical-cost.ts';
+import { isRestricted } from '../planning/plan/key-ranges.ts';
+import { findsRecords } from '../planning/plan/physical-plan.ts';
 import { MAX_PAGE_PAIRS } from './limits.ts';
 
 /** Returns the current row count of a table. Cached plans outlive the counts that they were made with. */

@@ -4,9 +4,9 @@
  */
 
 import { functionTraits } from '../../engine/index.ts';
-import { callsPrograms, type SelectPlan } from '../executor/select-plan.ts';
-import type { CteDefinition } from '../plan/logical-plan.ts';
-import { type PhysicalPlan, physicalChildren } from '../plan/physical-plan.ts';
+import { callsPrograms, type SelectPlan } from '../execution/executor/select-plan.ts';
+import type { CteDefinition } from '../planning/plan/logical-plan.ts';
+import { type PhysicalPlan, physicalChildren } from '../planning/plan/physical-plan.ts';
 import { NotPortable, pack } from './packing.ts';
 import type { PortableQuery } from './task.ts';
 

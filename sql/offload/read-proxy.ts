@@ -16,8 +16,8 @@ import {
 } from '../../base/index.ts';
 import type { PackedRows } from '../../engine/index.ts';
 import { BatchTooLargeError, type DagStream, PACKED_PAIRS, type Reader, type Scanner } from '../../tikv-lite/index.ts';
-import { openDagRows } from '../executor/dag-rows.ts';
-import { countPacked, countPairs } from '../executor/examined-rows.ts';
+import { openDagRows } from '../execution/executor/dag-rows.ts';
+import { countPacked, countPairs } from '../execution/executor/examined-rows.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
 import { ANSWERING_MS } from './limits.ts';
 import { pack } from './packing.ts';

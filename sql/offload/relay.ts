@@ -1,9 +1,9 @@
 /** Prepares a plan for execution in another process, together with the session state that it needs. */
 
 import type { Reader } from '../../tikv-lite/index.ts';
-import type { SelectPlan } from '../executor/select-plan.ts';
-import type { ResultWriter } from '../server/session-port.ts';
-import type { RunningSession, StatementRun } from '../session/statement-run.ts';
+import type { SelectPlan } from '../execution/executor/select-plan.ts';
+import type { ResultWriter } from '../protocol/mysql/session-port.ts';
+import type { RunningSession, StatementRun } from '../session/state/statement-run.ts';
 import type { QueryHost } from './hosted-query.ts';
 import { pack } from './packing.ts';
 import type { PartSource } from './parts.ts';

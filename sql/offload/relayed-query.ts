@@ -5,8 +5,8 @@
 
 import { reportIfBug, type ValueOrPromise } from '../../base/index.ts';
 import { type Batch, type FieldType, type Operator, sqlErrors } from '../../engine/index.ts';
-import type { EncodedRows } from '../server/session-port.ts';
-import type { RunningSession, StatementRun } from '../session/statement-run.ts';
+import type { EncodedRows } from '../protocol/mysql/session-port.ts';
+import type { RunningSession, StatementRun } from '../session/state/statement-run.ts';
 import { unpackFailure } from './failure.ts';
 import type { HostedQuery, QueryHost } from './hosted-query.ts';
 import type { Frame } from './link.ts';

@@ -1,12 +1,12 @@
 /** Encodes the rows of a query that runs in a child process in the client's protocol, and sends them to the server. */
 
 import type { Batch } from '../../engine/index.ts';
-import { binaryWriter, writeBinaryRow } from '../server/protocol/binary-row.ts';
-import { encodedColumns } from '../server/protocol/encoded-columns.ts';
-import type { ResultCharset } from '../server/protocol/result-charset.ts';
-import { textWriter, type ValueWriter, writeTextRow } from '../server/protocol/text-row.ts';
-import type { RowFormat } from '../server/session-port.ts';
-import { PacketBuffer } from '../server/wire/packet-buffer.ts';
+import { binaryWriter, writeBinaryRow } from '../protocol/mysql/messages/binary-row.ts';
+import { encodedColumns } from '../protocol/mysql/messages/encoded-columns.ts';
+import type { ResultCharset } from '../protocol/mysql/messages/result-charset.ts';
+import { textWriter, type ValueWriter, writeTextRow } from '../protocol/mysql/messages/text-row.ts';
+import type { RowFormat } from '../protocol/mysql/session-port.ts';
+import { PacketBuffer } from '../protocol/mysql/wire/packet-buffer.ts';
 import type { ResultColumn } from '../statement/result.ts';
 import { ROWS_FRAME_BYTES } from './limits.ts';
 import { pack } from './packing.ts';

@@ -4,13 +4,17 @@
  */
 
 import { type Datum, type SessionFunctions, sqlErrors, type TypedValue, UTC } from '../../engine/index.ts';
-import { statementDigestText } from '../monitoring/statement-digest.ts';
-import { PlanSettingsPool } from '../plan-cache/plan-settings.ts';
-import { SessionState } from '../session/session-state.ts';
-import type { RunningSession } from '../session/statement-run.ts';
-import { timeZoneOf } from '../variables/time-zone.ts';
-import { requireVariable, type VariableDefinition, variableDefinitions } from '../variables/variable-definition.ts';
-import { GlobalVariables, SessionVariables } from '../variables/variable-store.ts';
+import { statementDigestText } from '../session/monitoring/statement-digest.ts';
+import { PlanSettingsPool } from '../session/plan-cache/plan-settings.ts';
+import { SessionState } from '../session/state/session-state.ts';
+import type { RunningSession } from '../session/state/statement-run.ts';
+import { timeZoneOf } from '../session/variables/time-zone.ts';
+import {
+  requireVariable,
+  type VariableDefinition,
+  variableDefinitions,
+} from '../session/variables/variable-definition.ts';
+import { GlobalVariables, SessionVariables } from '../session/variables/variable-store.ts';
 import type { SessionImage, TaskResult, VariableValues } from './task.ts';
 
 function changed(read: (definition: VariableDefinition) => Datum): VariableValues {

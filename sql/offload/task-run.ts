@@ -2,8 +2,8 @@
 
 import type { Env } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
-import { fullAccess } from '../privilege/account-access.ts';
-import { type RunningSession, StatementRun } from '../session/statement-run.ts';
+import { fullAccess } from '../schema/privilege/account-access.ts';
+import { type RunningSession, StatementRun } from '../session/state/statement-run.ts';
 import type { MemoryAccount } from '../statement/memory-account.ts';
 import type { StatementTransaction } from '../statement/statement-context.ts';
 import { RelayedReader } from './relayed-reader.ts';

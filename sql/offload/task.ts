@@ -6,8 +6,8 @@
 import type { Key, Ts } from '../../base/index.ts';
 import type { Datum, Expression, SqlWarning, TypedValue } from '../../engine/index.ts';
 import type { DagSelect } from '../../tikv-lite/index.ts';
-import type { PreparedPlan } from '../binder/prepare-query.ts';
-import type { RowFormat } from '../server/session-port.ts';
+import type { PreparedPlan } from '../planning/binder/prepare-query.ts';
+import type { RowFormat } from '../protocol/mysql/session-port.ts';
 import type { ResultColumn } from '../statement/result.ts';
 import type { PartCall } from './parts.ts';
 

@@ -1,7 +1,7 @@
 /** Finds the function calls in a plan that cannot yield, and therefore block the event loop while they run. */
 
 import { functionTraits } from '../../engine/index.ts';
-import type { PreparedPlan } from '../binder/prepare-query.ts';
+import type { PreparedPlan } from '../planning/binder/prepare-query.ts';
 
 export interface UnslicedCalls {
   /** One of the calls may run for an unbounded time. */

@@ -1,6 +1,6 @@
 /**
  * The privileges that a statement requires ("needs"), each with the MySQL error for its absence. Plans carry their
- * needs, because plans are shared between accounts, and `sql/privilege` checks them at each execution. The first unmet
+ * needs, because plans are shared between accounts, and `sql/schema/privilege` checks them at each execution. The first unmet
  * need decides the error, so they are listed in the order in which MySQL checks them.
  */
 

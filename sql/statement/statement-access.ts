@@ -1,4 +1,4 @@
-/** The interface through which a running statement checks its session's privileges. `sql/privilege` implements it. */
+/** The interface through which a running statement checks its session's privileges. `sql/schema/privilege` implements it. */
 
 import type { Need, RoutineName } from './required-privileges.ts';
 

@@ -1,14 +1,14 @@
 /**
  * The properties of each kind of statement, in one table. Sessions, stored programs, LOCK TABLES, XA, read-only modes and
  * GTID_NEXT all consult it, so they cannot disagree. A new kind of statement does not compile until it has an entry.
- * Required privileges are in a second table of the same shape, in `sql/privilege`.
+ * Required privileges are in a second table of the same shape, in `sql/schema/privilege`.
  */
 
 import { sqlErrors } from '../../engine/index.ts';
 import type { CreateProgram, DefinitionStatement, SequenceStatement, Statement } from '../../parser/index.ts';
 
 export interface StatementTraits {
-  /** 'plan' and 'ddl' statements go through the planner. A 'command' has a handler in `sql/commands`. */
+  /** 'plan' and 'ddl' statements go through the planner. A 'command' has a handler in `sql/session/commands`. */
   readonly runsAs: 'plan' | 'ddl' | 'command';
   /** The session commits its open transaction before the statement runs. */
   readonly commitsImplicitly: boolean;

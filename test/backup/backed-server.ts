@@ -10,8 +10,8 @@ import { LocalGcHold } from '../../backup/gc-holds.ts';
 import { createLogger, type Disk, keyOf, prefixRange, realEnv, TemporaryFiles } from '../../base/index.ts';
 import { BinlogNode, SessionDecoder } from '../../binlog/index.ts';
 import { SqlError } from '../../engine/index.ts';
-import { scanAll } from '../../sql/catalog/schema-loader.ts';
 import { openSql } from '../../sql/index.ts';
+import { scanAll } from '../../sql/schema/catalog/schema-loader.ts';
 import { openMemoryStore } from '../sql/support/memory-store.ts';
 import { SqlHarness } from '../sql/support/sql-harness.ts';
 

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { scanAll } from '../../sql/catalog/schema-loader.ts';
 import { BackedUpSchema, rangesOfObjects, showCreateTable } from '../../sql/index.ts';
+import { scanAll } from '../../sql/schema/catalog/schema-loader.ts';
 import { openTwoGateways } from '../sql/gateways/two-gateways.ts';
 
 test('an unfinished ALTER TABLE is rolled back in the definitions of a backup', async (t) => {

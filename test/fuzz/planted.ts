@@ -83,7 +83,7 @@ export const PLANTED: readonly Planted[] = [
   },
   {
     name: 'UPDATE counts rows that it left alone',
-    module: 'sql/dml/update.js',
+    module: 'sql/execution/dml/update.js',
     from: 'run.matched++',
     to: 'run.changed += run.matched++ % 2',
   },

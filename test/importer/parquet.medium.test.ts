@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Shoal } from '../../embedded/index.ts';
 import { UTC } from '../../engine/index.ts';
-import { ParquetSource } from '../../sql/files/parquet/index.ts';
+import { ParquetSource } from '../../sql/execution/files/parquet/index.ts';
 import { FILES, imported } from './support.ts';
 
 let db: Shoal;

@@ -8,7 +8,7 @@ import { after, before, test } from 'node:test';
 import { type Key, MIN_KEY, realEnv } from '../../base/index.ts';
 import type { PdClient } from '../../pd/index.ts';
 import { TikvPdApi } from '../../pd/rpc/index.ts';
-import { shownFigures } from '../../sql/cluster/region-figures.ts';
+import { shownFigures } from '../../sql/session/cluster/region-figures.ts';
 import { type ClusterView, tikvClusterViewOf } from '../../tikv-lite/index.ts';
 import { regionKeyOf } from '../../tikv-lite/raftstore/region-keys.ts';
 

@@ -1,6 +1,6 @@
 /**
  * LOAD_FILE() in statements that evaluate their rows one at a time. The statement is suspended while the file is read.
- * In queries, a step of the plan reads the file instead; see `sql/binder/bind-stored-call.ts`.
+ * In queries, a step of the plan reads the file instead; see `sql/planning/binder/bind-stored-call.ts`.
  */
 
 import { castTo } from '../cast/implicit-cast.ts';

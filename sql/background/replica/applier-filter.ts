@@ -1,8 +1,8 @@
 /** Chooses the parts of a binlog that an applier applies. Channels and partial restores each have their own rules. */
 
 import type { Statement } from '../../../parser/index.ts';
-import type { CatalogSnapshot } from '../../catalog/catalog-snapshot.ts';
-import type { StatementOrigin } from '../../replication/selection/selected-statement.ts';
+import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
+import type { StatementOrigin } from '../../session/replication/selection/selected-statement.ts';
 
 export interface LoggedStatement {
   readonly statement: Statement;

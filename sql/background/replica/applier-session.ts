@@ -6,19 +6,19 @@
 import { type Key, type KeyRange, type KvPair, prefixRange } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
-import { writeBinlogNote } from '../../catalog/binlog-records.ts';
-import { decodeProgress, movedTo, progressKey, putProgress } from '../../catalog/replica-progress.ts';
-import type { ClientSession } from '../../dispatch/client-session.ts';
-import { NO_CLIENT, resultOf } from '../../dispatch/internal-session.ts';
-import type { SqlSessionFactory } from '../../dispatch/session-factory.ts';
-import { OWN_CONNECTION } from '../../monitoring/process-list.ts';
-import { preparedPrefix, preparedRange } from '../../replication/channels/channel-records.ts';
-import type { Session } from '../../session/session.ts';
+import { writeBinlogNote } from '../../schema/catalog/binlog-records.ts';
+import { decodeProgress, movedTo, progressKey, putProgress } from '../../schema/catalog/replica-progress.ts';
+import type { ClientSession } from '../../session/dispatch/client-session.ts';
+import { NO_CLIENT, resultOf } from '../../session/dispatch/internal-session.ts';
+import type { SqlSessionFactory } from '../../session/dispatch/session-factory.ts';
+import { OWN_CONNECTION } from '../../session/monitoring/process-list.ts';
+import { preparedPrefix, preparedRange } from '../../session/replication/channels/channel-records.ts';
+import type { Session } from '../../session/state/session.ts';
+import { requireVariable } from '../../session/variables/variable-definition.ts';
 import type { BatchedTransaction } from '../../statement/binlog-metadata.ts';
 import { STRICT_COMPATIBILITY } from '../../statement/compatibility.ts';
 import type { ReplayedRows } from '../../statement/event-decoder.ts';
 import type { AppliedPosition, ReplicaProgress } from '../../statement/replica-progress.ts';
-import { requireVariable } from '../../variables/variable-definition.ts';
 
 /** Overrides the global defaults that could refuse or change what the source has committed. */
 const SETTINGS = `SET transaction_isolation = 'READ-COMMITTED', transaction_read_only = 0, autocommit = 1,

@@ -7,12 +7,12 @@
 import { defined } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import { quoteIdentifier } from '../../../parser/index.ts';
-import { CHANNEL_FORMAT } from '../../catalog/binlog-records.ts';
-import { readProgress } from '../../catalog/replica-progress.ts';
-import { engineOf } from '../../ddl/table-options.ts';
-import { resultOf } from '../../dispatch/internal-session.ts';
-import { MAX_BATCH_BYTES, MAX_BATCH_TRANSACTIONS } from '../../replication/limits.ts';
-import type { ServerContext } from '../../session/server-context.ts';
+import { engineOf } from '../../execution/ddl/table-options.ts';
+import { CHANNEL_FORMAT } from '../../schema/catalog/binlog-records.ts';
+import { readProgress } from '../../schema/catalog/replica-progress.ts';
+import { resultOf } from '../../session/dispatch/internal-session.ts';
+import { MAX_BATCH_BYTES, MAX_BATCH_TRANSACTIONS } from '../../session/replication/limits.ts';
+import type { ServerContext } from '../../session/state/server-context.ts';
 import type { BatchedTransaction } from '../../statement/binlog-metadata.ts';
 import type { ReplayedRows } from '../../statement/event-decoder.ts';
 import type { ReplicaProgress } from '../../statement/replica-progress.ts';

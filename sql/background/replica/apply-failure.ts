@@ -3,7 +3,7 @@
 import { SqlError, sqlErrors } from '../../../engine/index.ts';
 import { textForLogs } from '../../../parser/index.ts';
 import { TransactionError } from '../../../tikv-lite/index.ts';
-import { transactionFailure } from '../../session/transaction-errors.ts';
+import { transactionFailure } from '../../session/state/transaction-errors.ts';
 import type { ReplayedRows } from '../../statement/event-decoder.ts';
 import type { SourceStatement, SourceTransaction } from '../../statement/source-stream.ts';
 import { gtidText } from './channel-position.ts';

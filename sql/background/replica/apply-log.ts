@@ -2,10 +2,10 @@
 
 import { Task } from '../../../base/index.ts';
 import { GtidSet } from '../../../engine/index.ts';
-import { inTransaction } from '../../catalog/metadata-transaction.ts';
-import { progressKey, putProgress } from '../../catalog/replica-progress.ts';
-import type { SqlSessionFactory } from '../../dispatch/session-factory.ts';
-import type { ServerContext } from '../../session/server-context.ts';
+import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
+import { progressKey, putProgress } from '../../schema/catalog/replica-progress.ts';
+import type { SqlSessionFactory } from '../../session/dispatch/session-factory.ts';
+import type { ServerContext } from '../../session/state/server-context.ts';
 import type { StreamDecoder } from '../../statement/source-stream.ts';
 import { Applier, type ApplierOptions } from './applier.ts';
 import { type ApplierFilter, NO_FILTER } from './applier-filter.ts';

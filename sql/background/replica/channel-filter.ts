@@ -1,8 +1,8 @@
 /** What a channel applies: whatever its replication filter admits, except for changes to the source's system tables. */
 
 import type { Statement } from '../../../parser/index.ts';
-import type { CatalogSnapshot } from '../../catalog/catalog-snapshot.ts';
-import { changedTables, type ReplicationFilter } from '../../replication/channels/replication-filter.ts';
+import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
+import { changedTables, type ReplicationFilter } from '../../session/replication/channels/replication-filter.ts';
 import type { ApplierFilter, LoggedStatement, SelectedStatement, SourceSession } from './applier-filter.ts';
 
 /** Its tables are read-only in Shoal, which keeps accounts, time zones and statistics elsewhere. */

@@ -1,8 +1,8 @@
 /** A channel's position in its source's stream, and the rules that decide what happens to the next transaction. */
 
 import { GtidSet } from '../../../engine/index.ts';
-import type { UntilCondition } from '../../replication/channels/channel-records.ts';
-import { gtidsOf, isAtOrAfter } from '../../replication/channels/channel-status.ts';
+import type { UntilCondition } from '../../session/replication/channels/channel-records.ts';
+import { gtidsOf, isAtOrAfter } from '../../session/replication/channels/channel-status.ts';
 import type { AppliedPosition } from '../../statement/replica-progress.ts';
 import type { SourceTransaction, TransactionEnd } from '../../statement/source-stream.ts';
 

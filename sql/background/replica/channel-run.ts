@@ -5,9 +5,9 @@
 
 import { type Logger, recoverWith, within } from '../../../base/index.ts';
 import { GtidSet, type SqlError, sqlErrors } from '../../../engine/index.ts';
-import { hasReplicatedJob } from '../../catalog/job-list.ts';
-import { readProgress } from '../../catalog/replica-progress.ts';
-import type { SqlSessionFactory } from '../../dispatch/session-factory.ts';
+import { hasReplicatedJob } from '../../schema/catalog/job-list.ts';
+import { readProgress } from '../../schema/catalog/replica-progress.ts';
+import type { SqlSessionFactory } from '../../session/dispatch/session-factory.ts';
 import {
   type Channel,
   type ChannelError,
@@ -15,10 +15,10 @@ import {
   editChannel,
   fenced,
   type StoredChannel,
-} from '../../replication/channels/channel-records.ts';
-import { gtidsOf } from '../../replication/channels/channel-status.ts';
-import { ReplicationFilter } from '../../replication/channels/replication-filter.ts';
-import type { ServerContext } from '../../session/server-context.ts';
+} from '../../session/replication/channels/channel-records.ts';
+import { gtidsOf } from '../../session/replication/channels/channel-status.ts';
+import { ReplicationFilter } from '../../session/replication/channels/replication-filter.ts';
+import type { ServerContext } from '../../session/state/server-context.ts';
 import type { StreamDecoder } from '../../statement/source-stream.ts';
 import { Applier } from './applier.ts';
 import { ApplyFailure, isConflict, isTransient, sqlErrorOf } from './apply-failure.ts';

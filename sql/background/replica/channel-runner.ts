@@ -5,8 +5,8 @@
 
 import { PeriodicTask, reportIfBug } from '../../../base/index.ts';
 import { LOST_NOTICE_MS, notifiedTask } from '../../../tikv-lite/index.ts';
-import type { Catalog } from '../../catalog/catalog.ts';
-import { inTransaction } from '../../catalog/metadata-transaction.ts';
+import type { Catalog } from '../../schema/catalog/catalog.ts';
+import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
 import {
   type ChannelReport,
   editChannel,
@@ -15,8 +15,8 @@ import {
   readChannels,
   reportKey,
   type StoredChannel,
-} from '../../replication/channels/channel-records.ts';
-import { type ChannelStatus, type LocalChannels, statusOf } from '../../replication/channels/channel-status.ts';
+} from '../../session/replication/channels/channel-records.ts';
+import { type ChannelStatus, type LocalChannels, statusOf } from '../../session/replication/channels/channel-status.ts';
 import { ChannelRun, type ChannelRunOptions } from './channel-run.ts';
 
 const POLL_MS = 1000;

@@ -1,6 +1,6 @@
 /** The bounded queue between a channel's receiver and its applier, which takes the place of MySQL's relay log. */
 
-import { MAX_QUEUED_BYTES } from '../../replication/limits.ts';
+import { MAX_QUEUED_BYTES } from '../../session/replication/limits.ts';
 import type { SourceChunk, SourceTransaction } from '../../statement/source-stream.ts';
 
 /** An estimate of the memory that a chunk needs in addition to its events. */

@@ -1,15 +1,15 @@
 /** One connection to a channel's source: it logs in, requests the binlog, and decodes the events into a queue. */
 
 import { GtidSet, isTaggedSource, SqlError, sqlErrors } from '../../../engine/index.ts';
-import { heartbeatSeconds, type SourceSettings } from '../../replication/channels/source-settings.ts';
-import { requestBinlog, type SourceIdentity } from '../../replication/source/request-binlog.ts';
-import { CLIENT_ERROR, isEof, lost, SourceConnection } from '../../replication/source/source-connection.ts';
-import { readSourceDefaults } from '../../replication/source/source-defaults.ts';
-import { logIn } from '../../replication/source/source-login.ts';
-import type { ServerContext } from '../../session/server-context.ts';
+import { heartbeatSeconds, type SourceSettings } from '../../session/replication/channels/source-settings.ts';
+import { requestBinlog, type SourceIdentity } from '../../session/replication/source/request-binlog.ts';
+import { CLIENT_ERROR, isEof, lost, SourceConnection } from '../../session/replication/source/source-connection.ts';
+import { readSourceDefaults } from '../../session/replication/source/source-defaults.ts';
+import { logIn } from '../../session/replication/source/source-login.ts';
+import type { ServerContext } from '../../session/state/server-context.ts';
+import { requireVariable } from '../../session/variables/variable-definition.ts';
 import type { LogPosition } from '../../statement/binary-log.ts';
 import type { StreamDecoder } from '../../statement/source-stream.ts';
-import { requireVariable } from '../../variables/variable-definition.ts';
 import { ChunkQueue } from './chunk-queue.ts';
 
 const SERVER_UUID = requireVariable('server_uuid');

@@ -2,11 +2,11 @@
 
 import { isAscii } from 'node:buffer';
 import { SqlError, sqlErrors } from '../../../engine/index.ts';
-import { startsTransaction, withoutStartTransaction } from '../../commands/create-in-transaction.ts';
-import { statementTextLogger } from '../../commands/logged-statements.ts';
-import { resultOf } from '../../dispatch/internal-session.ts';
-import { CapturingWriter } from '../../session/capture.ts';
-import { toUtf8 } from '../../session/client-text.ts';
+import { startsTransaction, withoutStartTransaction } from '../../session/commands/create-in-transaction.ts';
+import { statementTextLogger } from '../../session/commands/logged-statements.ts';
+import { resultOf } from '../../session/dispatch/internal-session.ts';
+import { CapturingWriter } from '../../session/state/capture.ts';
+import { toUtf8 } from '../../session/state/client-text.ts';
 import type { ReplicatedStep } from '../../statement/replica-progress.ts';
 import type { SourceStatement } from '../../statement/source-stream.ts';
 import { traitsOf } from '../../statement/traits.ts';

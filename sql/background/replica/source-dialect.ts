@@ -13,10 +13,10 @@ import {
   withDecidedComments,
   withLowerCaseTableNames,
 } from '../../../parser/index.ts';
-import { nodesOf } from '../../binder/ast-walk.ts';
-import type { CatalogSnapshot } from '../../catalog/catalog-snapshot.ts';
-import { withMysqlMeaning } from '../../ddl/compatibility/mysql-meaning.ts';
-import { textOptions } from '../../session/client-text.ts';
+import { withMysqlMeaning } from '../../execution/ddl/compatibility/mysql-meaning.ts';
+import { nodesOf } from '../../planning/binder/ast-walk.ts';
+import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
+import { textOptions } from '../../session/state/client-text.ts';
 import type { SourceDefaults, SourceStatement } from '../../statement/source-stream.ts';
 import type { LoggedStatement } from './applier-filter.ts';
 

@@ -12,8 +12,8 @@ import {
   type Expression,
   isPure,
 } from '../../../engine/index.ts';
-import { type NumberForm, numberFormOf } from '../../../tikv-lite/index.ts';
-import type { PhysicalScan } from '../../plan/physical-plan.ts';
+import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
+import { type NumberForm, numberFormOf } from '../storage/number-form.ts';
 import { isFixed, isQuiet } from './fixed.ts';
 import { comparableNumber } from './form.ts';
 import { conjuncts } from './stream.ts';

@@ -1,7 +1,8 @@
 /** How a generated loop reads one column of a replica, and the reader for values that have no other encoding. */
 
 import { type ColumnInfo, type DateTime, type Datum, type TimeZone, timestampFromUtc } from '../../../engine/index.ts';
-import { type BlockView, type ColumnPart, valuesIn } from '../../../tikv-lite/index.ts';
+import { type ColumnPart, valuesIn } from '../storage/column.ts';
+import type { BlockView } from '../storage/table-view.ts';
 import { NO_PLACE, type Places } from './form.ts';
 import type { KernelWriter } from './kernel.ts';
 import type { ColumnShape } from './number-rows.ts';

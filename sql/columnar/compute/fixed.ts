@@ -8,7 +8,7 @@ import {
   foldConstants,
   isPure,
 } from '../../../engine/index.ts';
-import { rewrite } from '../../plan/expressions.ts';
+import { rewrite } from '../../planning/plan/expressions.ts';
 
 const NO_ROW: readonly Datum[] = [];
 

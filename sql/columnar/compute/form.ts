@@ -19,7 +19,7 @@ import {
   numberFormOf,
   toNumber,
   unitsPerDay,
-} from '../../../tikv-lite/index.ts';
+} from '../storage/number-form.ts';
 
 /** A list of values that loops refer to by position. */
 export interface Places {

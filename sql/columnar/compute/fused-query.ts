@@ -12,10 +12,10 @@ import {
   type Operator,
   SpillableRowBuffer,
 } from '../../../engine/index.ts';
-import type { TableView } from '../../../tikv-lite/index.ts';
-import { compileWatched, currentWatch } from '../../executor/compile-plan.ts';
-import type { OperatorFactory } from '../../executor/execution-context.ts';
-import { type PhysicalPlan, type PhysicalScan, physicalChildren } from '../../plan/physical-plan.ts';
+import { compileWatched, currentWatch } from '../../execution/executor/compile-plan.ts';
+import type { OperatorFactory } from '../../execution/executor/execution-context.ts';
+import { type PhysicalPlan, type PhysicalScan, physicalChildren } from '../../planning/plan/physical-plan.ts';
+import type { TableView } from '../storage/table-view.ts';
 import { Unfit } from './form.ts';
 import { KernelState } from './kernel.ts';
 import type { Parallelism } from './pipeline/attempt.ts';

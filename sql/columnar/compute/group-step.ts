@@ -10,7 +10,7 @@ import type {
   FieldType,
   MemoryTracker,
 } from '../../../engine/index.ts';
-import type { PhysicalAggregate } from '../../plan/physical-plan.ts';
+import type { PhysicalAggregate } from '../../planning/plan/physical-plan.ts';
 import { formOf, NO_PLACE, ValueList } from './form.ts';
 import { Accumulators, ByExpressions, type GroupedRow, type GroupResult, unlessNull } from './groups/accumulators.ts';
 import { bitsOf, extremeOf, percentileOf } from './groups/extremes.ts';

@@ -10,8 +10,8 @@ import {
   type FieldType,
   type MemoryTracker,
 } from '../../../engine/index.ts';
-import { sameExpression } from '../../plan/expressions.ts';
-import type { PhysicalHashJoin } from '../../plan/physical-plan.ts';
+import { sameExpression } from '../../planning/plan/expressions.ts';
+import type { PhysicalHashJoin } from '../../planning/plan/physical-plan.ts';
 import { formOf, NO_PLACE, Unfit, ValueList } from './form.ts';
 import { JoinKey } from './groups/join-keys.ts';
 import { type JoinIndex, JoinTable } from './join-table.ts';

@@ -3,7 +3,7 @@
  * time is measured from when it starts until the whole loop ends.
  */
 
-import type { OperatorStatistics, OperatorWatch } from '../../executor/instrumented-operator.ts';
+import type { OperatorStatistics, OperatorWatch } from '../../execution/executor/instrumented-operator.ts';
 import { type Step, type Stream, type WatchedLoop, withStep } from './stream.ts';
 
 /** Starts timing the step. */

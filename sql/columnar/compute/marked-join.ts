@@ -3,7 +3,7 @@
  * hash table, and each right row marks the left rows that it matches.
  */
 
-import type { PhysicalHashJoin, PhysicalPlan } from '../../plan/physical-plan.ts';
+import type { PhysicalHashJoin, PhysicalPlan } from '../../planning/plan/physical-plan.ts';
 import { firstRow, HashedSide } from './join-step.ts';
 import { RowsSource } from './source.ts';
 import type { Sink, Stream } from './stream.ts';

@@ -6,7 +6,9 @@
  */
 
 import type { ColumnInfo } from '../../../engine/index.ts';
-import { type BlockView, type ColumnPart, hasUnsignedLimbs, NO_TEXT } from '../../../tikv-lite/index.ts';
+import { type ColumnPart, NO_TEXT } from '../storage/column.ts';
+import { hasUnsignedLimbs } from '../storage/number-form.ts';
+import type { BlockView } from '../storage/table-view.ts';
 import type { ColumnPredicate } from './column-predicates.ts';
 import { chooseBetween, chooseFlagged, keepBetween, keepFlagged } from './selection.ts';
 

@@ -12,16 +12,10 @@ import {
   type TimeZone,
   timestampFromUtc,
 } from '../../../engine/index.ts';
-import {
-  type BlockView,
-  fromNumber,
-  type NumberForm,
-  type NumbersSummary,
-  numberFormOf,
-  type TableView,
-  toNumber,
-} from '../../../tikv-lite/index.ts';
-import type { PhysicalScan } from '../../plan/physical-plan.ts';
+import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
+import { fromNumber, type NumberForm, numberFormOf, toNumber } from '../storage/number-form.ts';
+import type { NumbersSummary } from '../storage/part-summary.ts';
+import type { BlockView, TableView } from '../storage/table-view.ts';
 import { BLOCK_PLACES, type ColumnReader, valuesReader } from './column-reader.ts';
 import { type Form, formOf, Unfit, unboxTo } from './form.ts';
 import type { KernelColumns, KernelWriter } from './kernel.ts';

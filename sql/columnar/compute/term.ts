@@ -10,7 +10,7 @@ import {
   type Expression,
   isPure,
 } from '../../../engine/index.ts';
-import { numberFormOf, toInteger, toNumber } from '../../../tikv-lite/index.ts';
+import { numberFormOf, toInteger, toNumber } from '../storage/number-form.ts';
 import { isFixed, isQuiet } from './fixed.ts';
 import { type Form, formOf, NO_PLACE, type Places, ValueList } from './form.ts';
 import type { KernelWriter } from './kernel.ts';

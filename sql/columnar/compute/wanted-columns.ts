@@ -1,7 +1,7 @@
 /** Column pruning for compiled columnar queries. A join stores only the columns that the operators above it use. */
 
 import { compileExpression, type Expression } from '../../../engine/index.ts';
-import type { PhysicalHashJoin } from '../../plan/physical-plan.ts';
+import type { PhysicalHashJoin } from '../../planning/plan/physical-plan.ts';
 import { Unfit } from './form.ts';
 import type { Columns } from './term.ts';
 

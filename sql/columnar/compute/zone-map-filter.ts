@@ -1,7 +1,8 @@
 /** Zone maps. A scan skips a pack of rows if a column's min/max bounds show that no row can satisfy a predicate. */
 
 import type { ColumnInfo } from '../../../engine/index.ts';
-import { type BlockView, PACK_ROWS } from '../../../tikv-lite/index.ts';
+import { PACK_ROWS } from '../storage/limits.ts';
+import type { BlockView } from '../storage/table-view.ts';
 import type { ColumnPredicate } from './column-predicates.ts';
 
 /** A range of row positions. `to` is exclusive. */

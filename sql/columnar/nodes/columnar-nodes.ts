@@ -7,11 +7,11 @@ import { type Env, type PeriodicTask, reportIfBug } from '../../../base/index.ts
 import type { PdAdmin } from '../../../pd/index.ts';
 import { COLUMNAR_NODES_TOPIC } from '../../../pd/index.ts';
 import { LOST_NOTICE_MS, notifiedTask } from '../../../tikv-lite/index.ts';
-import type { Catalog } from '../../catalog/catalog.ts';
-import { columnarReplicasOf } from '../../catalog/columnar-replicas.ts';
 import { ColumnsUnavailable } from '../../offload/failure.ts';
 import { HelperPool, type HelperSettings } from '../../offload/helper-pool.ts';
 import { ReadProxy } from '../../offload/read-proxy.ts';
+import type { Catalog } from '../../schema/catalog/catalog.ts';
+import { columnarReplicasOf } from '../../schema/catalog/columnar-replicas.ts';
 import type { ColumnarRoute } from '../columnar-router.ts';
 import { NODE_POLL_MS } from '../limits.ts';
 import { type NodeLinks, partSource } from './node-links.ts';

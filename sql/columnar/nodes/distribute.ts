@@ -8,9 +8,9 @@
  */
 
 import { type Expression, findCollation, type ResolveOptions } from '../../../engine/index.ts';
-import type { PreparedPlan } from '../../binder/prepare-query.ts';
-import { type PartialAggregationTarget, splitAggregation } from '../../optimizer/partial-aggregation.ts';
-import { isVolatile } from '../../plan/expressions.ts';
+import type { PreparedPlan } from '../../planning/binder/prepare-query.ts';
+import { type PartialAggregationTarget, splitAggregation } from '../../planning/optimizer/partial-aggregation.ts';
+import { isVolatile } from '../../planning/plan/expressions.ts';
 import {
   mapPhysicalChildren,
   type PhysicalAggregate,
@@ -20,7 +20,7 @@ import {
   type PhysicalPlan,
   type PhysicalScan,
   physicalChildren,
-} from '../../plan/physical-plan.ts';
+} from '../../planning/plan/physical-plan.ts';
 import { shardColumnOf } from '../shard.ts';
 
 interface Spread {

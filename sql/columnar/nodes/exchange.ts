@@ -2,12 +2,12 @@
 
 import { reportIfBug } from '../../../base/index.ts';
 import type { Batch, FieldType, Operator } from '../../../engine/index.ts';
-import type { ExecutionContext, OperatorFactory } from '../../executor/execution-context.ts';
+import type { ExecutionContext, OperatorFactory } from '../../execution/executor/execution-context.ts';
 import type { NodeCalls } from '../../offload/helper.ts';
 import { pack, unpack } from '../../offload/packing.ts';
 import { PART_ROWS, type PartStart } from '../../offload/parts.ts';
 import type { PortableQuery, Task, TaskResult } from '../../offload/task.ts';
-import { type PhysicalExchange, type PhysicalPlan, physicalChildren } from '../../plan/physical-plan.ts';
+import { type PhysicalExchange, type PhysicalPlan, physicalChildren } from '../../planning/plan/physical-plan.ts';
 import { type Arrow, decodeBatch } from './arrow-batch.ts';
 
 /** `own` is the index of the node that runs this operator, or undefined on the gateway's side. */

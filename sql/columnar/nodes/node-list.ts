@@ -15,7 +15,7 @@ import {
   withoutColumnarNode,
 } from '../../../pd/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
-import { inTransaction } from '../../catalog/metadata-transaction.ts';
+import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
 
 const LIST_KEY: Key = keyOf('mshoal:columnar:nodes');
 

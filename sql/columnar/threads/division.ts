@@ -5,7 +5,7 @@
  */
 
 import type { Expression, FieldType } from '../../../engine/index.ts';
-import { isVolatile } from '../../plan/expressions.ts';
+import { isVolatile } from '../../planning/plan/expressions.ts';
 import {
   mapPhysicalChildren,
   type PhysicalExchange,
@@ -14,7 +14,7 @@ import {
   type PhysicalScan,
   type PhysicalWindow,
   physicalChildren,
-} from '../../plan/physical-plan.ts';
+} from '../../planning/plan/physical-plan.ts';
 import { columnOf } from '../compute/pipeline/key-filter.ts';
 import { operatorCost, rowsOf, SPLIT_ROW, scanCost, sendingCost } from './operator-costs.ts';
 

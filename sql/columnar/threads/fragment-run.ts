@@ -1,14 +1,14 @@
 /** Runs one thread's share of a fragment. The thread that owns the query runs its own share in the same way. */
 
 import type { TableId } from '../../../base/index.ts';
-import type { TableView } from '../../../tikv-lite/index.ts';
-import { compileWatched, compileWith } from '../../executor/compile-plan.ts';
-import { CompiledQuery } from '../../executor/compiled-query.ts';
-import { type OperatorStatistics, OperatorWatch } from '../../executor/instrumented-operator.ts';
+import { compileWatched, compileWith } from '../../execution/executor/compile-plan.ts';
+import { CompiledQuery } from '../../execution/executor/compiled-query.ts';
+import { type OperatorStatistics, OperatorWatch } from '../../execution/executor/instrumented-operator.ts';
 import type { Task, TaskResult } from '../../offload/task.ts';
 import { TaskRun, type TaskRunOptions } from '../../offload/task-run.ts';
-import type { PhysicalPlan, PhysicalScan } from '../../plan/physical-plan.ts';
+import type { PhysicalPlan, PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import { typesOf } from '../compute/source.ts';
+import type { TableView } from '../storage/table-view.ts';
 import { columnarCompiler, type LoopSizes } from '../worker/plan-compiler.ts';
 import { scannedTables, type ViewOf } from '../worker/scanned-tables.ts';
 import type { Split } from './division.ts';

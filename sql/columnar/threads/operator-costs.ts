@@ -1,6 +1,6 @@
 /** Rough times of the columnar operators in nanoseconds, from which a query decides whether more threads pay. */
 
-import type { PhysicalPlan, PhysicalScan } from '../../plan/physical-plan.ts';
+import type { PhysicalPlan, PhysicalScan } from '../../planning/plan/physical-plan.ts';
 
 const SCANNED_ROW = 3;
 const SCANNED_TEXT = 10;

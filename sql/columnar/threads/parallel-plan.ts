@@ -1,12 +1,12 @@
 /** Decides at which operators a query uses several threads, and how the threads' results are combined. */
 
-import { splitAggregation } from '../../optimizer/partial-aggregation.ts';
+import { splitAggregation } from '../../planning/optimizer/partial-aggregation.ts';
 import {
   type PhysicalAggregate,
   type PhysicalPlan,
   type PhysicalTopN,
   physicalChildren,
-} from '../../plan/physical-plan.ts';
+} from '../../planning/plan/physical-plan.ts';
 import { columnOf } from '../compute/pipeline/key-filter.ts';
 import { FAR_SIDE } from '../nodes/distribute.ts';
 import { type Circumstances, Division, type Fragment, fastest, isMovable } from './division.ts';

@@ -2,19 +2,20 @@
 
 import { PeriodicTask, reportIfBug, type TableId } from '../../../base/index.ts';
 import { type EvaluationContext, SqlError, type SqlWarning } from '../../../engine/index.ts';
-import { type ReplicaView, sharedMemory } from '../../../tikv-lite/index.ts';
-import { compileLimit } from '../../executor/compile-plan.ts';
-import type { ExecutionContext, OperatorFactory } from '../../executor/execution-context.ts';
-import type { OperatorWatch } from '../../executor/instrumented-operator.ts';
+import { compileLimit } from '../../execution/executor/compile-plan.ts';
+import type { ExecutionContext, OperatorFactory } from '../../execution/executor/execution-context.ts';
+import type { OperatorWatch } from '../../execution/executor/instrumented-operator.ts';
 import type { HostedStatement } from '../../offload/helper.ts';
 import { pack } from '../../offload/packing.ts';
-import type { PhysicalPlan, PhysicalScan } from '../../plan/physical-plan.ts';
+import type { PhysicalPlan, PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import { isQuiet } from '../compute/fixed.ts';
 import { Unfit } from '../compute/form.ts';
 import type { Parallelism, ParallelRun } from '../compute/pipeline/attempt.ts';
 import { isOutOfMemory } from '../compute/pipeline/held-memory.ts';
 import { typesOf } from '../compute/source.ts';
 import { POLL_MS } from '../limits.ts';
+import { sharedMemory } from '../storage/segments/part-cache.ts';
+import type { ReplicaView } from '../storage/table-view.ts';
 import type { LoopSizes } from '../worker/plan-compiler.ts';
 import { scannedTables, type ViewOf } from '../worker/scanned-tables.ts';
 import { type FragmentNode, nodesOf, placeholder } from './division.ts';

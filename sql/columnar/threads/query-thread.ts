@@ -1,10 +1,11 @@
 /** The main function of a query thread, and the messages that it exchanges with the thread that holds the replicas. */
 
 import { type Env, PeriodicTask, type TableId, TemporaryFiles, type ThreadStart } from '../../../base/index.ts';
-import { type CacheBudget, PartCache, type PortableView, ViewReceiver } from '../../../tikv-lite/index.ts';
 import { packFailure } from '../../offload/failure.ts';
 import { unpack } from '../../offload/packing.ts';
 import { MemoryAccount } from '../../statement/memory-account.ts';
+import { type PortableView, ViewReceiver } from '../storage/portable-view.ts';
+import { type CacheBudget, PartCache } from '../storage/segments/part-cache.ts';
 import type { LoopSizes } from '../worker/plan-compiler.ts';
 import { VALUE_CODEC } from '../worker/replica.ts';
 import { type FragmentData, type FragmentWork, runShare, type ShareResult } from './fragment-run.ts';

@@ -1,8 +1,8 @@
 /** Rows on their way to another thread. Numbers travel in typed arrays, which are moved instead of copied. */
 
 import type { Batch, Datum, FieldType, MemoryTracker, Operator } from '../../../engine/index.ts';
-import { fromNumber, numberFormOf, toNumber } from '../../../tikv-lite/index.ts';
 import { pack, unpack } from '../../offload/packing.ts';
+import { fromNumber, numberFormOf, toNumber } from '../storage/number-form.ts';
 
 /** A typed array has NaN for NULL. Values that are neither such numbers nor strings are packed. */
 type SentColumn = Float64Array | Datum[] | Uint8Array;

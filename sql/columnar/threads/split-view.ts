@@ -5,18 +5,12 @@
 
 import type { ColumnId } from '../../../base/index.ts';
 import type { FieldType } from '../../../engine/index.ts';
-import {
-  type BlockView,
-  type ColumnPart,
-  NO_TEXT,
-  type NumbersPart,
-  type NumbersSummary,
-  type RowTest,
-  type TableView,
-} from '../../../tikv-lite/index.ts';
-import type { PhysicalScan } from '../../plan/physical-plan.ts';
+import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import { TextHasher, textOrderOf } from '../compute/text/text-order.ts';
 import { TextRun } from '../compute/text/text-places.ts';
+import { type ColumnPart, NO_TEXT, type NumbersPart } from '../storage/column.ts';
+import type { NumbersSummary } from '../storage/part-summary.ts';
+import type { BlockView, RowTest, TableView } from '../storage/table-view.ts';
 
 /** One of the `count` threads that run a fragment. */
 export interface Share {

@@ -12,15 +12,10 @@ import {
   type Threads,
   type TimerHandle,
 } from '../../../base/index.ts';
-import {
-  type CacheBudget,
-  portableView,
-  type ReadColumns,
-  type ReplicaView,
-  releaseCache,
-  SentItems,
-} from '../../../tikv-lite/index.ts';
 import { unpackFailure } from '../../offload/failure.ts';
+import { portableView, type ReadColumns, SentItems } from '../storage/portable-view.ts';
+import { type CacheBudget, releaseCache } from '../storage/segments/part-cache.ts';
+import type { ReplicaView } from '../storage/table-view.ts';
 import type { LoopSizes } from '../worker/plan-compiler.ts';
 import type { ShareResult } from './fragment-run.ts';
 import type { ShareRequest, ThreadMessage, ThreadSettings } from './query-thread.ts';

@@ -17,10 +17,11 @@ import {
   timestampFromUtc,
   type Vector,
 } from '../../../engine/index.ts';
-import { type BlockView, type TableView, valuesIn } from '../../../tikv-lite/index.ts';
-import type { ExecutionContext, OperatorFactory } from '../../executor/execution-context.ts';
-import { valuesAt } from '../../executor/table-access.ts';
-import type { PhysicalScan } from '../../plan/physical-plan.ts';
+import type { ExecutionContext, OperatorFactory } from '../../execution/executor/execution-context.ts';
+import { valuesAt } from '../../execution/executor/table-access.ts';
+import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
+import { valuesIn } from '../storage/column.ts';
+import type { BlockView, TableView } from '../storage/table-view.ts';
 import type { ViewOf } from './scanned-tables.ts';
 
 type ReadValues = (block: BlockView, rows: Int32Array, zone: TimeZone) => Datum[];

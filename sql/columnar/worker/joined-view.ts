@@ -4,7 +4,9 @@
  */
 
 import type { ColumnId } from '../../../base/index.ts';
-import { type BlockView, type ColumnPart, Dictionary, NO_TEXT, type TableView } from '../../../tikv-lite/index.ts';
+import { type ColumnPart, NO_TEXT } from '../storage/column.ts';
+import { Dictionary } from '../storage/dictionary.ts';
+import type { BlockView, TableView } from '../storage/table-view.ts';
 
 /** It is bounded by the dictionaries that it merges. */
 class MergedDictionary extends Dictionary {

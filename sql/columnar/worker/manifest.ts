@@ -6,8 +6,9 @@
 import { deserialize, serialize } from 'node:v8';
 import { crc32 } from 'node:zlib';
 import type { TableInfo } from '../../../engine/index.ts';
-import type { SavedTable, SegmentFile } from '../../../tikv-lite/index.ts';
 import { pack, unpack } from '../../offload/packing.ts';
+import type { SavedTable } from '../storage/saved-table.ts';
+import type { SegmentFile } from '../storage/segments/segment-file.ts';
 
 /** The format version of the manifest and its files. A replica of another version is rebuilt. */
 export const FORMAT = 2;

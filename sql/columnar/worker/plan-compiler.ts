@@ -1,8 +1,8 @@
 /** Compiles the parts of a plan that read columnar replicas, and leaves the others to the ordinary operators. */
 
-import { compilePlan, compileWith, currentWatch, type PlanCompiler } from '../../executor/compile-plan.ts';
-import type { OperatorFactory } from '../../executor/execution-context.ts';
-import type { PhysicalExchange } from '../../plan/physical-plan.ts';
+import { compilePlan, compileWith, currentWatch, type PlanCompiler } from '../../execution/executor/compile-plan.ts';
+import type { OperatorFactory } from '../../execution/executor/execution-context.ts';
+import type { PhysicalExchange } from '../../planning/plan/physical-plan.ts';
 import { compileFused, isWorthFusing } from '../compute/fused-query.ts';
 import type { Parallelism } from '../compute/pipeline/attempt.ts';
 import { compileColumnScan } from './column-scan.ts';

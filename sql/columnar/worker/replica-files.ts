@@ -8,7 +8,8 @@
 
 import { basename, join } from 'node:path';
 import { type Disk, reportIfDecoderBug } from '../../../base/index.ts';
-import type { SavedTable, SegmentFile } from '../../../tikv-lite/index.ts';
+import type { SavedTable } from '../storage/saved-table.ts';
+import type { SegmentFile } from '../storage/segments/segment-file.ts';
 import { decodeManifest, encodeManifest, filesIn } from './manifest.ts';
 
 const MANIFEST = 'manifest';

@@ -3,7 +3,8 @@
  * the cache gets whatever is not in use. A replica fails only if the memory that nothing can free exceeds the quota.
  */
 
-import { cacheBudget, PartCache, type ResidentMemory } from '../../../tikv-lite/index.ts';
+import type { ResidentMemory } from '../storage/column-table.ts';
+import { cacheBudget, PartCache } from '../storage/segments/part-cache.ts';
 import type { Replica } from './replica.ts';
 
 const MEGABYTE = 2 ** 20;

@@ -3,11 +3,14 @@
 import { join } from 'node:path';
 import { type Env, reportIfDecoderBug, type TableId, type Ts, type ValueOrPromise } from '../../../base/index.ts';
 import type { TableInfo } from '../../../engine/index.ts';
-import { BLOCK_ROWS, decodeChanges, type ReplicaView, type SavedTable } from '../../../tikv-lite/index.ts';
 import { unpack } from '../../offload/packing.ts';
 import { rowsOf } from '../../offload/pairs.ts';
 import { encodeReplicaAck, filesOf, type ReplicaCommand, readOrder, resolveAll } from '../replica-frames.ts';
 import { changesIn, rowsIn, type Shard } from '../shard.ts';
+import { decodeChanges } from '../storage/change-batch.ts';
+import { BLOCK_ROWS } from '../storage/limits.ts';
+import type { SavedTable } from '../storage/saved-table.ts';
+import type { ReplicaView } from '../storage/table-view.ts';
 import { filesIn } from './manifest.ts';
 import { QueryHolds } from './query-holds.ts';
 import { Replica, type ReplicaContext } from './replica.ts';

@@ -5,16 +5,16 @@
 
 import type { TableId, Ts, ValueOrPromise } from '../../../base/index.ts';
 import type { Batch } from '../../../engine/index.ts';
-import type { ReplicaView } from '../../../tikv-lite/index.ts';
-import type { PreparedPlan } from '../../binder/prepare-query.ts';
-import type { PlanCompiler } from '../../executor/compile-plan.ts';
+import type { PlanCompiler } from '../../execution/executor/compile-plan.ts';
 import type { HostedReplicas, HostedStatement, NodeCalls } from '../../offload/helper.ts';
 import type { RowsSink, RowsWindow } from '../../offload/rows-window.ts';
 import type { QueryPart } from '../../offload/task.ts';
-import type { StatementRun } from '../../session/statement-run.ts';
+import type { PreparedPlan } from '../../planning/binder/prepare-query.ts';
+import type { StatementRun } from '../../session/state/statement-run.ts';
 import { distribute } from '../nodes/distribute.ts';
 import { compileExchange } from '../nodes/exchange.ts';
 import { PartRows } from '../nodes/part-rows.ts';
+import type { ReplicaView } from '../storage/table-view.ts';
 import { ParallelQuery } from '../threads/parallel-query.ts';
 import { ThreadPool, type ThreadPoolOptions } from '../threads/thread-pool.ts';
 import { columnarCompiler, type LoopSizes } from './plan-compiler.ts';

@@ -2,16 +2,12 @@
 
 import type { Clock, Disk, Ts } from '../../../base/index.ts';
 import type { Datum, TableInfo } from '../../../engine/index.ts';
-import {
-  ColumnTable,
-  type PartCache,
-  type SavedTable,
-  type SegmentFile,
-  sharedMemory,
-  type TableStorage,
-  type ValueCodec,
-} from '../../../tikv-lite/index.ts';
 import { pack, unpack } from '../../offload/packing.ts';
+import { ColumnTable } from '../storage/column-table.ts';
+import type { SavedTable, TableStorage } from '../storage/saved-table.ts';
+import { type PartCache, sharedMemory } from '../storage/segments/part-cache.ts';
+import type { ValueCodec } from '../storage/segments/part-codec.ts';
+import type { SegmentFile } from '../storage/segments/segment-file.ts';
 import { filesIn } from './manifest.ts';
 import type { QueryHolds } from './query-holds.ts';
 import type { ReplicaFiles } from './replica-files.ts';

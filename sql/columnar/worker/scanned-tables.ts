@@ -2,10 +2,10 @@
 
 import type { TableId, Ts } from '../../../base/index.ts';
 import { type EvaluationContext, storedIds } from '../../../engine/index.ts';
-import type { TableView } from '../../../tikv-lite/index.ts';
-import { compilePartitions, type PartitionChoice } from '../../executor/partition-pruning.ts';
+import { compilePartitions, type PartitionChoice } from '../../execution/executor/partition-pruning.ts';
 import { ColumnsUnavailable } from '../../offload/failure.ts';
-import type { PhysicalScan } from '../../plan/physical-plan.ts';
+import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
+import type { TableView } from '../storage/table-view.ts';
 import { joinedView } from './joined-view.ts';
 
 /**

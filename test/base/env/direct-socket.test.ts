@@ -5,7 +5,7 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
 import { readDirectly, writeDirectly } from '../../../base/index.ts';
-import { Transport } from '../../../sql/server/transport.ts';
+import { Transport } from '../../../sql/protocol/mysql/transport.ts';
 
 async function pair(t: TestContext): Promise<{ readonly client: Socket; readonly accepted: Socket }> {
   const server = createServer().listen(0, '127.0.0.1');

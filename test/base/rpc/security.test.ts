@@ -15,7 +15,7 @@ import {
   RpcError,
   RpcSecurity,
 } from '../../../base/rpc/index.ts';
-import { type CertificateRequest, makeCertificate } from '../../../sql/server/server-certificate.ts';
+import { type CertificateRequest, makeCertificate } from '../../../sql/protocol/mysql/server-certificate.ts';
 import { type LoopbackOptions, openLoopback } from './loopback.ts';
 
 const ourCa = await makeCertificate({ kind: 'ca', commonName: 'ours', hosts: [] });

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { composeTs, SeededRandom } from '../../../base/index.ts';
 import { ServedLog } from '../../../binlog/index.ts';
 import { GtidSet } from '../../../engine/index.ts';
-import { type BinlogSlot, moveSlot, newSlot } from '../../../sql/catalog/binlog-slots.ts';
+import { type BinlogSlot, moveSlot, newSlot } from '../../../sql/schema/catalog/binlog-slots.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
 import { CollectingClient, REQUEST } from '../serve/collecting-client.ts';
 import { openLog, randomHistory, SETTINGS, START_MS, UUID, writeHistory } from './histories.ts';

@@ -6,7 +6,6 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { EVENT, readQuery } from '../../../binlog/index.ts';
-import { RECOVERY_FORMAT } from '../../../sql/catalog/binlog-records.ts';
 import {
   binlogSettingsKey,
   decodeBinlogSettings,
@@ -14,6 +13,7 @@ import {
   inTransaction,
   REPLICA_FORMAT,
 } from '../../../sql/index.ts';
+import { RECOVERY_FORMAT } from '../../../sql/schema/catalog/binlog-records.ts';
 import { openLoggedServer } from './logged-server.ts';
 
 let server: Awaited<ReturnType<typeof openLoggedServer>>;

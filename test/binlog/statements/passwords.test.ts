@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EVENT, readQuery } from '../../../binlog/index.ts';
-import { escapedText } from '../../../sql/session/binlog-metadata.ts';
+import { escapedText } from '../../../sql/session/state/binlog-metadata.ts';
 import { openLoggedServer } from './logged-server.ts';
 
 test('no statement tells a password', async () => {

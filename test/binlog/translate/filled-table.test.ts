@@ -5,8 +5,8 @@ import { test } from 'node:test';
 import { EVENT, ROWS_FLAG, readRows, readTableMap } from '../../../binlog/index.ts';
 import { fieldTypes } from '../../../engine/index.ts';
 import { type LoadData, parse } from '../../../parser/index.ts';
-import { LoadTotals } from '../../../sql/dml/load-rows.ts';
-import { StatementRun } from '../../../sql/session/statement-run.ts';
+import { LoadTotals } from '../../../sql/execution/dml/load-rows.ts';
+import { StatementRun } from '../../../sql/session/state/statement-run.ts';
 import { openLoggedServer } from '../statements/logged-server.ts';
 
 const BATCHES = 3;

@@ -7,9 +7,9 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
-import { Capability, Command, Status } from '../../../sql/server/wire/constants.ts';
-import { PacketSplitter } from '../../../sql/server/wire/packet-splitter.ts';
-import { PayloadReader } from '../../../sql/server/wire/payload-reader.ts';
+import { Capability, Command, Status } from '../../../sql/protocol/mysql/wire/constants.ts';
+import { PacketSplitter } from '../../../sql/protocol/mysql/wire/packet-splitter.ts';
+import { PayloadReader } from '../../../sql/protocol/mysql/wire/payload-reader.ts';
 import { BASIC_CAPABILITIES, ProtocolClient, type SignIn } from '../clients/protocol/protocol-client.ts';
 import { differenceOf } from './comparison.ts';
 import { readResponse } from './responses.ts';

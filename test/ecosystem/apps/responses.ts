@@ -1,7 +1,7 @@
 /** Reads and decodes a server's complete response to one command. The connection must use EOF packets. */
 
-import { Command, Status, WireType } from '../../../sql/server/wire/constants.ts';
-import { PayloadReader } from '../../../sql/server/wire/payload-reader.ts';
+import { Command, Status, WireType } from '../../../sql/protocol/mysql/wire/constants.ts';
+import { PayloadReader } from '../../../sql/protocol/mysql/wire/payload-reader.ts';
 import type { ProtocolClient } from '../clients/protocol/protocol-client.ts';
 
 const [OK, NULL, EOF, ERROR] = [0x00, 0xfb, 0xfe, 0xff];

@@ -2,7 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import { type EvaluationContext, nullType, type SqlWarning, type TypedValue, UTC } from '../../../engine/index.ts';
-import { nodeCodecs } from '../../../sql/session/host-codecs.ts';
+import { nodeCodecs } from '../../../sql/session/state/host-codecs.ts';
 
 export interface TestContext extends EvaluationContext {
   readonly warnings: SqlWarning[];

@@ -3,7 +3,7 @@
  * share a twin database, which has the same rows but also indexes, partitions and columnar replicas.
  */
 
-import { OPTIMIZER_RULES } from '../../../sql/plan/optimizer-rules.ts';
+import { OPTIMIZER_RULES } from '../../../sql/planning/plan/optimizer-rules.ts';
 import { type Answer, openServer, type Server } from '../answers.ts';
 import { openOverColumns } from '../over-columns.ts';
 import { mapParameters, type Piece, print } from '../piece.ts';

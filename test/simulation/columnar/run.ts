@@ -10,7 +10,7 @@ import { type Datum, fieldTypes, recordRange } from '../../../engine/index.ts';
 import { encodePairs, rowsOf as packedRowsOf } from '../../../sql/offload/pairs.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
 import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
-import { encodedRow, keyOfRow, replicaOf, rowsOf, tableOf } from '../../tikv-lite/columnar/small-tables.ts';
+import { encodedRow, keyOfRow, replicaOf, rowsOf, tableOf } from '../../sql/columnar/storage/small-tables.ts';
 import { Churn, shapeOf } from '../cluster/churn.ts';
 import { ClientProcess } from '../cluster/client-process.ts';
 import { clusterOf } from '../cluster/cluster-of.ts';

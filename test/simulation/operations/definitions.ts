@@ -6,9 +6,9 @@
 
 import type { Random } from '../../../base/index.ts';
 import { SqlError, sqlErrors } from '../../../engine/index.ts';
-import { hasEnded } from '../../../sql/catalog/ddl-job.ts';
-import { listJobs } from '../../../sql/catalog/job-list.ts';
 import type { ClientSession, DdlJob, SqlLayer } from '../../../sql/index.ts';
+import { hasEnded } from '../../../sql/schema/catalog/ddl-job.ts';
+import { listJobs } from '../../../sql/schema/catalog/job-list.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
 import { query } from '../binlog/tables.ts';
 import { check } from '../support/outcome.ts';

@@ -2,7 +2,7 @@
 
 import type { Ts } from '../../../base/index.ts';
 import { readOrder, tsBytes } from '../../../sql/columnar/replica-frames.ts';
-import { ChunkReader } from '../../../tikv-lite/columnar/segments/chunk-reader.ts';
+import { ChunkReader } from '../../../sql/columnar/storage/segments/chunk-reader.ts';
 import { planCluster } from '../cluster/faults.ts';
 import type { Carrier } from '../columnar/columnar-process.ts';
 import { runColumnar } from '../columnar/run.ts';

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { composeTs, physicalMsOf } from '../../../base/index.ts';
 import type { PdClient } from '../../../pd/index.ts';
-import { SelectPlan } from '../../../sql/executor/select-plan.ts';
+import { SelectPlan } from '../../../sql/execution/executor/select-plan.ts';
 import type { ClusterStorage } from '../../../tikv-lite/index.ts';
 import { type HistoryOptions, NEEDS, planHistory, runHistory } from '../history/run.ts';
 

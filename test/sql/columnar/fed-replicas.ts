@@ -11,11 +11,12 @@ import {
   type ReplicaCommand,
   tsBytes,
 } from '../../../sql/columnar/replica-frames.ts';
+import { encodeChanges } from '../../../sql/columnar/storage/change-batch.ts';
+import type { ReplicaView } from '../../../sql/columnar/storage/table-view.ts';
 import { ReplicaSet, type ReplicaSetOptions } from '../../../sql/columnar/worker/replica-set.ts';
 import { pack } from '../../../sql/offload/packing.ts';
 import { encodePairs } from '../../../sql/offload/pairs.ts';
-import { encodeChanges, type ReplicaView } from '../../../tikv-lite/index.ts';
-import { changeOf, encodedRow, keyOfRow, rowsOf, ts } from '../../tikv-lite/columnar/small-tables.ts';
+import { changeOf, encodedRow, keyOfRow, rowsOf, ts } from './storage/small-tables.ts';
 
 export const DIRECTORY = '/columnar';
 const PAGE_ROWS = 1000;

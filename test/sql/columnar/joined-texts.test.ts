@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { type ColumnInfo, fieldTypes } from '../../../engine/index.ts';
 import { JoinedTexts, TextConstant } from '../../../sql/columnar/compute/text/joined-texts.ts';
 import { TextColumn } from '../../../sql/columnar/compute/text/text-column.ts';
-import { Dictionary } from '../../../tikv-lite/index.ts';
+import { Dictionary } from '../../../sql/columnar/storage/dictionary.ts';
 
 test('a dictionary that grows during the query does not reach into the next list, at any depth', () => {
   const dictionary = new Dictionary();

@@ -4,19 +4,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemoryDisk, SeededRandom } from '../../../base/index.ts';
 import { fieldTypes } from '../../../engine/index.ts';
+import { portableView, SentItems, ViewReceiver } from '../../../sql/columnar/storage/portable-view.ts';
+import { CacheSlot, cacheBudget, PartCache, releaseCache } from '../../../sql/columnar/storage/segments/part-cache.ts';
+import { SegmentDamaged } from '../../../sql/columnar/storage/segments/segment-file.ts';
 import { VALUE_CODEC } from '../../../sql/columnar/worker/replica.ts';
-import { CacheSlot } from '../../../tikv-lite/columnar/segments/part-cache.ts';
-import {
-  cacheBudget,
-  PartCache,
-  portableView,
-  releaseCache,
-  SegmentDamaged,
-  SentItems,
-  ViewReceiver,
-} from '../../../tikv-lite/index.ts';
-import { rowsOf, tableOf } from '../../tikv-lite/columnar/small-tables.ts';
 import { DIRECTORY, FedReplica, sortedRows } from './fed-replicas.ts';
+import { rowsOf, tableOf } from './storage/small-tables.ts';
 
 const table = tableOf([fieldTypes.int(), fieldTypes.varchar(20)]);
 const ALL = [undefined, ...table.columns.map(({ id }) => id)];

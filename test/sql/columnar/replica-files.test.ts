@@ -4,10 +4,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Disk, MemoryDisk, SeededRandom } from '../../../base/index.ts';
 import { type Datum, fieldTypes } from '../../../engine/index.ts';
-import { SegmentDamaged } from '../../../tikv-lite/index.ts';
+import { SegmentDamaged } from '../../../sql/columnar/storage/segments/segment-file.ts';
 import { SimulatedDisk } from '../../simulation/env/index.ts';
-import { rowsOf, tableOf, ts } from '../../tikv-lite/columnar/small-tables.ts';
 import { FedReplica, type Model, sortedRows } from './fed-replicas.ts';
+import { rowsOf, tableOf, ts } from './storage/small-tables.ts';
 
 const table = tableOf([fieldTypes.int(), fieldTypes.varchar(20)]);
 const SMALL = { blockRows: 8, cacheBytes: 0, saveMs: 0 };

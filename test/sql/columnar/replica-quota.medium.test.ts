@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemoryDisk, SeededRandom } from '../../../base/index.ts';
 import { type Datum, fieldTypes } from '../../../engine/index.ts';
-import { tableOf } from '../../tikv-lite/columnar/small-tables.ts';
 import { FedReplica, type Model } from './fed-replicas.ts';
+import { tableOf } from './storage/small-tables.ts';
 
 const table = tableOf([fieldTypes.int(), fieldTypes.varchar(9), fieldTypes.varchar(200)]);
 const QUOTA = 512 * 1024;

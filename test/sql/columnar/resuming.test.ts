@@ -10,8 +10,8 @@ import { fieldTypes } from '../../../engine/index.ts';
 import type { ReplicaCommand } from '../../../sql/columnar/replica-frames.ts';
 import { pack } from '../../../sql/offload/packing.ts';
 import { encodePairs } from '../../../sql/offload/pairs.ts';
-import { encodedRow, keyOfRow, rowsOf, tableOf, ts } from '../../tikv-lite/columnar/small-tables.ts';
 import { DIRECTORY, FedReplica } from './fed-replicas.ts';
+import { encodedRow, keyOfRow, rowsOf, tableOf, ts } from './storage/small-tables.ts';
 
 const table = tableOf([fieldTypes.int()]);
 

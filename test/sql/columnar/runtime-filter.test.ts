@@ -6,9 +6,10 @@ import { SeededRandom } from '../../../base/index.ts';
 import { type ColumnInfo, type Datum, fieldTypes } from '../../../engine/index.ts';
 import type { Bound, ColumnPredicate } from '../../../sql/columnar/compute/column-predicates.ts';
 import { RuntimeFilter } from '../../../sql/columnar/compute/runtime-filter.ts';
-import { Column } from '../../../tikv-lite/columnar/column.ts';
-import { summaryOf } from '../../../tikv-lite/columnar/part-summary.ts';
-import { type BlockView, Dictionary } from '../../../tikv-lite/index.ts';
+import { Column } from '../../../sql/columnar/storage/column.ts';
+import { Dictionary } from '../../../sql/columnar/storage/dictionary.ts';
+import { summaryOf } from '../../../sql/columnar/storage/part-summary.ts';
+import type { BlockView } from '../../../sql/columnar/storage/table-view.ts';
 
 const NUMBERS = { id: 1, type: fieldTypes.bigint() } as ColumnInfo;
 const TEXTS = { id: 2, type: fieldTypes.varchar(10) } as ColumnInfo;

@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Datum, fieldTypes } from '../../../engine/index.ts';
+import type { TableView } from '../../../sql/columnar/storage/table-view.ts';
 import { hashedView, type Share, stripedView, stripesOf } from '../../../sql/columnar/threads/split-view.ts';
-import type { TableView } from '../../../tikv-lite/index.ts';
-import { changeOf, follow, replicaOf, rowsOf, tableOf, ts } from '../../tikv-lite/columnar/small-tables.ts';
+import { changeOf, follow, replicaOf, rowsOf, tableOf, ts } from './storage/small-tables.ts';
 
 const THREADS = 3;
 const ROWS = 1000;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { SchemaState } from '../../../engine/index.ts';
-import { type JobPosition, type JobStep, nextStep } from '../../../sql/ddl/job-steps.ts';
+import { type JobPosition, type JobStep, nextStep } from '../../../sql/execution/ddl/job-steps.ts';
 
 function stepAt(kind: JobPosition['kind'], state: SchemaState, more: Partial<JobPosition> = {}): JobStep {
   return nextStep({ kind, state, isFilled: false, isGivenUp: false, ...more });

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fieldTypes } from '../../../engine/index.ts';
-import { datumFromText, datumToText } from '../../../sql/catalog/datum-text.ts';
+import { datumFromText, datumToText } from '../../../sql/schema/catalog/datum-text.ts';
 
 test('the default of a FLOAT column is read back exactly', () => {
   const type = fieldTypes.float();

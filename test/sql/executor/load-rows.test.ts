@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { type Datum, fieldTypes } from '../../../engine/index.ts';
 import { type LoadData, parse } from '../../../parser/index.ts';
-import { LoadTotals } from '../../../sql/dml/load-rows.ts';
+import { LoadTotals } from '../../../sql/execution/dml/load-rows.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 
 let sql: SqlHarness;

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { hostMatches } from '../../../sql/privilege/host-pattern.ts';
+import { hostMatches } from '../../../sql/schema/privilege/host-pattern.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 
 let sql: SqlHarness;

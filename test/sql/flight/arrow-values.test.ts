@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import * as arrow from 'apache-arrow';
 import { DateTime, type Datum, Decimal, type FieldType, fieldTypes } from '../../../engine/index.ts';
-import { type ArrowMessage, BatchWriter, openingMessage } from '../../../sql/flight/arrow-messages.ts';
-import { parameterRows, readArrow } from '../../../sql/flight/arrow-parameters.ts';
+import { type ArrowMessage, BatchWriter, openingMessage } from '../../../sql/protocol/flight/arrow-messages.ts';
+import { parameterRows, readArrow } from '../../../sql/protocol/flight/arrow-parameters.ts';
 
 async function* sent(messages: readonly (ArrowMessage | undefined)[]): AsyncGenerator<ArrowMessage> {
   for (const message of messages) if (message !== undefined) yield message;

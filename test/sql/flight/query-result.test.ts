@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { isPromise } from '../../../base/index.ts';
 import { type Batch, fieldTypes, SpillableRowBuffer } from '../../../engine/index.ts';
-import { QueryResult } from '../../../sql/flight/query-result.ts';
 import type { ResultColumn } from '../../../sql/index.ts';
+import { QueryResult } from '../../../sql/protocol/flight/query-result.ts';
 
 const type = fieldTypes.int();
 const column: ResultColumn = {

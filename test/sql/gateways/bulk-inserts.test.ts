@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fieldTypes, SqlError } from '../../../engine/index.ts';
 import { type LoadData, parse } from '../../../parser/index.ts';
-import { type LoadBatch, LoadTotals } from '../../../sql/dml/load-rows.ts';
+import { type LoadBatch, LoadTotals } from '../../../sql/execution/dml/load-rows.ts';
 import type { SimulatedWorld } from '../../simulation/env/index.ts';
 import { type Client, Stores } from '../../tikv-lite/client/stores.ts';
 import { openGateway, run, type TwoSessions } from './gateway-over-stores.ts';

@@ -9,10 +9,10 @@ import {
   NEWEST_FEATURE_VERSION as NEWEST,
   NO_TS,
 } from '../../../base/index.ts';
-import { featureRecordKey, serverIdCounterKey } from '../../../sql/catalog/feature-record.ts';
-import { parseCounter } from '../../../sql/catalog/id-allocator.ts';
-import { gatewayKey } from '../../../sql/catalog/schema-records.ts';
 import { inTransaction } from '../../../sql/index.ts';
+import { featureRecordKey, serverIdCounterKey } from '../../../sql/schema/catalog/feature-record.ts';
+import { parseCounter } from '../../../sql/schema/catalog/id-allocator.ts';
+import { gatewayKey } from '../../../sql/schema/catalog/schema-records.ts';
 import { type Gateway, openTwoGateways, type TwoGateways } from './two-gateways.ts';
 
 function write({ world, a }: TwoGateways, key: Key, value: object | undefined): Promise<void> {

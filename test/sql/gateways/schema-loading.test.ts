@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { CatalogDatabase } from '../../../sql/catalog/catalog-snapshot.ts';
-import { encodeDatabase, encodeTable } from '../../../sql/catalog/meta-json.ts';
-import { readDatabases } from '../../../sql/catalog/schema-loader.ts';
+import type { CatalogDatabase } from '../../../sql/schema/catalog/catalog-snapshot.ts';
+import { encodeDatabase, encodeTable } from '../../../sql/schema/catalog/meta-json.ts';
+import { readDatabases } from '../../../sql/schema/catalog/schema-loader.ts';
 import { openTwoGateways } from './two-gateways.ts';
 
 const CHANGES = [

@@ -4,7 +4,7 @@ import { defined, type Key, type KeyRange, type Ts, type ValueOrPromise } from '
 import { textFunction } from '../../../engine/index.ts';
 import { CapturingWriter, openSql, type SqlLayer } from '../../../sql/index.ts';
 import type { SqlOptions } from '../../../sql/open-sql.ts';
-import type { ConnectionControl, SqlSession } from '../../../sql/server/session-port.ts';
+import type { ConnectionControl, SqlSession } from '../../../sql/protocol/mysql/session-port.ts';
 import {
   type BulkWrite,
   type BulkWriteOptions,

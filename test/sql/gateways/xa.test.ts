@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Logger } from '../../../base/index.ts';
-import { readXaRecords } from '../../../sql/catalog/xa-records.ts';
 import type { SqlOptions } from '../../../sql/open-sql.ts';
+import { readXaRecords } from '../../../sql/schema/catalog/xa-records.ts';
 import { type Gateway, type GatewaySession, openTwoGateways } from './two-gateways.ts';
 
 /** Longer than a schema lease and a recovery round. */

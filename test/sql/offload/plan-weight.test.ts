@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { PreparedPlan } from '../../../sql/binder/prepare-query.ts';
 import { weightOf } from '../../../sql/offload/plan-weight.ts';
+import type { PreparedPlan } from '../../../sql/planning/binder/prepare-query.ts';
 
 const FIRST = { kind: 'parameter', index: 0 };
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type Expression, fieldTypes } from '../../../engine/index.ts';
-import { verifyRewrite } from '../../../sql/optimizer/plan-verifier.ts';
-import { columnOf } from '../../../sql/plan/expressions.ts';
-import type { LogicalPlan, PlanColumn } from '../../../sql/plan/logical-plan.ts';
-import { join, select } from '../../../sql/plan/plan-builders.ts';
+import { verifyRewrite } from '../../../sql/planning/optimizer/plan-verifier.ts';
+import { columnOf } from '../../../sql/planning/plan/expressions.ts';
+import type { LogicalPlan, PlanColumn } from '../../../sql/planning/plan/logical-plan.ts';
+import { join, select } from '../../../sql/planning/plan/plan-builders.ts';
 
 const a: PlanColumn = { uid: 1, name: 'a', type: fieldTypes.bigint() };
 const b: PlanColumn = { uid: 2, name: 'b', type: fieldTypes.bigint() };

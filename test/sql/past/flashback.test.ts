@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { recordRange } from '../../../engine/index.ts';
-import { isEmptyRange } from '../../../sql/table/table-scan.ts';
+import { isEmptyRange } from '../../../sql/schema/table/table-scan.ts';
 import { openClockedServer } from './clocked-server.ts';
 
 const MINUTE_MS = 60_000;

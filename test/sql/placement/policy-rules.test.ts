@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { PlacementSettings } from '../../../sql/catalog/placement-policy.ts';
-import { meaningOf } from '../../../sql/placement/policy-rules.ts';
-import { flowOf } from '../../../sql/placement/yaml-flow.ts';
+import type { PlacementSettings } from '../../../sql/schema/catalog/placement-policy.ts';
+import { meaningOf } from '../../../sql/schema/placement/policy-rules.ts';
+import { flowOf } from '../../../sql/schema/placement/yaml-flow.ts';
 
 /** `leader 1 region in us` and so on, one a rule. */
 function rulesOf(settings: PlacementSettings): readonly string[] {

@@ -10,10 +10,10 @@
 import { realEnv } from '../../../base/index.ts';
 import { fieldTypes, findCollation, type TypedValue } from '../../../engine/index.ts';
 import { parse } from '../../../parser/index.ts';
-import type { PlanEnvironment } from '../../../sql/binder/bind-context.ts';
-import { prepareQuery } from '../../../sql/binder/prepare-query.ts';
-import { Catalog } from '../../../sql/catalog/catalog.ts';
-import { DefaultEstimates } from '../../../sql/statistics/default-estimates.ts';
+import type { PlanEnvironment } from '../../../sql/planning/binder/bind-context.ts';
+import { prepareQuery } from '../../../sql/planning/binder/prepare-query.ts';
+import { Catalog } from '../../../sql/schema/catalog/catalog.ts';
+import { DefaultEstimates } from '../../../sql/schema/statistics/default-estimates.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 import { openTestStorage } from '../support/test-storage.ts';

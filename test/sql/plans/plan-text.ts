@@ -1,9 +1,9 @@
 /** Plans as indented lines: one node each, with what it computes. */
 
 import { type Expression, printExpression } from '../../../engine/index.ts';
-import { childrenOf, type LogicalPlan, type SortItem } from '../../../sql/plan/logical-plan.ts';
-import { type PhysicalPlan, physicalChildren } from '../../../sql/plan/physical-plan.ts';
-import { rangeText } from '../../../sql/plan/range-text.ts';
+import { childrenOf, type LogicalPlan, type SortItem } from '../../../sql/planning/plan/logical-plan.ts';
+import { type PhysicalPlan, physicalChildren } from '../../../sql/planning/plan/physical-plan.ts';
+import { rangeText } from '../../../sql/planning/plan/range-text.ts';
 
 function indented(depth: number, parts: readonly string[]): string {
   return '  '.repeat(depth) + parts.filter((part) => part !== '').join(' ');

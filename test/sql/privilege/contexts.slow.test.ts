@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { defined } from '../../../base/index.ts';
-import { runEvent } from '../../../sql/commands/programs/run-event.ts';
-import { openInternalSession } from '../../../sql/dispatch/internal-session.ts';
-import { STATEMENT_KINDS } from '../../../sql/privilege/statement-privileges.ts';
+import { STATEMENT_KINDS } from '../../../sql/schema/privilege/statement-privileges.ts';
+import { runEvent } from '../../../sql/session/commands/programs/run-event.ts';
+import { openInternalSession } from '../../../sql/session/dispatch/internal-session.ts';
 import { isSampled, sampleOf } from '../../support/sample.ts';
 import { type SqlServer, startSqlServer } from '../session/sql-server.ts';
 import { CaseFixture } from './case-fixture.ts';

@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { Connection } from 'mysql2/promise';
 import { defined, MIN_KEY } from '../../../base/index.ts';
-import { runEvent } from '../../../sql/commands/programs/run-event.ts';
-import { openInternalSession } from '../../../sql/dispatch/internal-session.ts';
+import { runEvent } from '../../../sql/session/commands/programs/run-event.ts';
+import { openInternalSession } from '../../../sql/session/dispatch/internal-session.ts';
 import { rowsOf, type SqlServer, startSqlServer } from '../session/sql-server.ts';
 import { openMemoryStore } from '../support/memory-store.ts';
 

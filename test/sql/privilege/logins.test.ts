@@ -9,10 +9,10 @@ import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import { generate } from 'selfsigned';
 import { realEnv } from '../../../base/index.ts';
 import { certificateIn } from '../../../cli/tls-files.ts';
-import { newAccount } from '../../../sql/privilege/account-store.ts';
-import { AccountUsage, DAY_MS } from '../../../sql/privilege/account-usage.ts';
-import { checkPlainPassword } from '../../../sql/server/auth/plain-password.ts';
-import { MySqlServer } from '../../../sql/server/mysql-server.ts';
+import { checkPlainPassword } from '../../../sql/protocol/mysql/auth/plain-password.ts';
+import { MySqlServer } from '../../../sql/protocol/mysql/mysql-server.ts';
+import { newAccount } from '../../../sql/schema/privilege/account-store.ts';
+import { AccountUsage, DAY_MS } from '../../../sql/schema/privilege/account-usage.ts';
 import { startSqlServer } from '../session/sql-server.ts';
 
 async function certificate(name: string, ca?: { readonly key: string; readonly cert: string }) {

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { parse } from '../../../parser/index.ts';
-import { STATEMENT_KINDS } from '../../../sql/privilege/statement-privileges.ts';
+import { STATEMENT_KINDS } from '../../../sql/schema/privilege/statement-privileges.ts';
 import { type SqlServer, startSqlServer } from '../session/sql-server.ts';
 import { CaseFixture } from './case-fixture.ts';
 import { runCase } from './run-cases.ts';

@@ -5,9 +5,9 @@ import { type TestContext, test } from 'node:test';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import { realEnv } from '../../../base/index.ts';
 import { Shoal } from '../../../embedded/index.ts';
-import { type Caller, Logins } from '../../../sql/flight/logins.ts';
-import { MySqlServer } from '../../../sql/server/mysql-server.ts';
-import { makeServerCertificate } from '../../../sql/server/server-certificate.ts';
+import { type Caller, Logins } from '../../../sql/protocol/flight/logins.ts';
+import { MySqlServer } from '../../../sql/protocol/mysql/mysql-server.ts';
+import { makeServerCertificate } from '../../../sql/protocol/mysql/server-certificate.ts';
 import { startSqlServer } from '../session/sql-server.ts';
 
 async function serverWithTls(t: TestContext) {

@@ -3,8 +3,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse, type ReplicationCommand } from '../../../parser/index.ts';
-import { ReplicationFilter, ruleText, withRules } from '../../../sql/replication/channels/replication-filter.ts';
-import { DEFAULT_SOURCE, withOptions } from '../../../sql/replication/channels/source-settings.ts';
+import {
+  ReplicationFilter,
+  ruleText,
+  withRules,
+} from '../../../sql/session/replication/channels/replication-filter.ts';
+import { DEFAULT_SOURCE, withOptions } from '../../../sql/session/replication/channels/source-settings.ts';
 
 function commandOf<Action>(sql: string, action: Action): ReplicationCommand & { readonly action: Action } {
   const statement = parse(sql);

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { test } from 'node:test';
-import { credentialsOf, newAccount } from '../../../sql/privilege/account-store.ts';
-import { Authenticator } from '../../../sql/server/auth/authenticator.ts';
+import { Authenticator } from '../../../sql/protocol/mysql/auth/authenticator.ts';
+import { credentialsOf, newAccount } from '../../../sql/schema/privilege/account-store.ts';
 
 function sha1(...parts: readonly (Buffer | string)[]): Buffer {
   return createHash('sha1')

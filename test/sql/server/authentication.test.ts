@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import mysql, { type ConnectionOptions } from 'mysql2/promise';
 import { generate } from 'selfsigned';
-import { checkPassword, hashCachingSha2Password } from '../../../sql/server/auth/caching-sha2-password.ts';
-import { sha256Crypt } from '../../../sql/server/auth/sha256-crypt.ts';
-import { makeServerCertificate } from '../../../sql/server/server-certificate.ts';
+import { checkPassword, hashCachingSha2Password } from '../../../sql/protocol/mysql/auth/caching-sha2-password.ts';
+import { sha256Crypt } from '../../../sql/protocol/mysql/auth/sha256-crypt.ts';
+import { makeServerCertificate } from '../../../sql/protocol/mysql/server-certificate.ts';
 import { type EchoServer, startEchoServer } from './echo-session.ts';
 
 let echo: EchoServer;

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type FieldType, fieldTypes, findCollation } from '../../../engine/index.ts';
-import { writeColumnDefinition } from '../../../sql/server/protocol/column-definition.ts';
-import { messageBytes, resultCharsetOf } from '../../../sql/server/protocol/result-charset.ts';
-import { textEncoderOf } from '../../../sql/server/protocol/text-row.ts';
-import { PacketBuffer } from '../../../sql/server/wire/packet-buffer.ts';
+import { writeColumnDefinition } from '../../../sql/protocol/mysql/messages/column-definition.ts';
+import { messageBytes, resultCharsetOf } from '../../../sql/protocol/mysql/messages/result-charset.ts';
+import { textEncoderOf } from '../../../sql/protocol/mysql/messages/text-row.ts';
+import { PacketBuffer } from '../../../sql/protocol/mysql/wire/packet-buffer.ts';
 import { columnOf } from '../../ecosystem/clients/protocol/packet-text.ts';
 import { column } from './echo-session.ts';
 

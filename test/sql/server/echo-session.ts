@@ -15,13 +15,12 @@ import {
   SqlError,
   sqlErrors,
 } from '../../../engine/index.ts';
-import type { AccountCredentials } from '../../../sql/privilege/account-store.ts';
-import { hashCachingSha2Password } from '../../../sql/server/auth/caching-sha2-password.ts';
-import { hashNativePassword } from '../../../sql/server/auth/native-password.ts';
-import { hashSha256Password } from '../../../sql/server/auth/sha256-password.ts';
-import { MySqlServer } from '../../../sql/server/mysql-server.ts';
-import { resultCharsetOf } from '../../../sql/server/protocol/result-charset.ts';
-import type { MySqlServerOptions } from '../../../sql/server/server-options.ts';
+import { hashCachingSha2Password } from '../../../sql/protocol/mysql/auth/caching-sha2-password.ts';
+import { hashNativePassword } from '../../../sql/protocol/mysql/auth/native-password.ts';
+import { hashSha256Password } from '../../../sql/protocol/mysql/auth/sha256-password.ts';
+import { resultCharsetOf } from '../../../sql/protocol/mysql/messages/result-charset.ts';
+import { MySqlServer } from '../../../sql/protocol/mysql/mysql-server.ts';
+import type { MySqlServerOptions } from '../../../sql/protocol/mysql/server-options.ts';
 import type {
   BoundParameter,
   ConnectionControl,
@@ -31,7 +30,8 @@ import type {
   ResultWriter,
   SessionFactory,
   SqlSession,
-} from '../../../sql/server/session-port.ts';
+} from '../../../sql/protocol/mysql/session-port.ts';
+import type { AccountCredentials } from '../../../sql/schema/privilege/account-store.ts';
 import type { DumpClient } from '../../../sql/statement/binary-log.ts';
 import type { OkResult, ResultColumn } from '../../../sql/statement/result.ts';
 

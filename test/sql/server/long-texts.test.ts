@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { PacketBuffer } from '../../../sql/server/wire/packet-buffer.ts';
+import { PacketBuffer } from '../../../sql/protocol/mysql/wire/packet-buffer.ts';
 
 test('a text is written like its bytes on both sides of every change of the length prefix', () => {
   for (const character of ['a', 'é', '漢', '😀']) {

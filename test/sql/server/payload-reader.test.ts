@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { canonicalInt } from '../../../engine/index.ts';
-import { PayloadReader } from '../../../sql/server/wire/payload-reader.ts';
+import { PayloadReader } from '../../../sql/protocol/mysql/wire/payload-reader.ts';
 
 test('eight bytes are a number as far as that is exact, with and without a sign', () => {
   for (const edge of [0n, 2n ** 31n, 2n ** 32n, 2n ** 53n, 2n ** 63n, -(2n ** 32n), -(2n ** 53n)]) {

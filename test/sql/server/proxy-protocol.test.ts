@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { hostMatches } from '../../../sql/privilege/host-pattern.ts';
-import { ClientOrigin, TrustedProxies } from '../../../sql/server/client-origin.ts';
-import type { ProxyProtocolOptions } from '../../../sql/server/server-options.ts';
+import { ClientOrigin, TrustedProxies } from '../../../sql/protocol/mysql/client-origin.ts';
+import type { ProxyProtocolOptions } from '../../../sql/protocol/mysql/server-options.ts';
+import { hostMatches } from '../../../sql/schema/privilege/host-pattern.ts';
 import { type EchoServer, startEchoServer } from './echo-session.ts';
 import { handshakeResponse, packet, RawClient } from './raw-client.ts';
 

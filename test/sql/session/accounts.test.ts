@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { realEnv } from '../../../base/index.ts';
-import { createUserText } from '../../../sql/privilege/account-options.ts';
-import { AccountStore } from '../../../sql/privilege/account-store.ts';
-import { addGrant, grantTexts, removeGrant } from '../../../sql/privilege/grants.ts';
-import { hostMatches, hostRank } from '../../../sql/privilege/host-pattern.ts';
-import { serverUuid } from '../../../sql/replication/server-uuid.ts';
+import { createUserText } from '../../../sql/schema/privilege/account-options.ts';
+import { AccountStore } from '../../../sql/schema/privilege/account-store.ts';
+import { addGrant, grantTexts, removeGrant } from '../../../sql/schema/privilege/grants.ts';
+import { hostMatches, hostRank } from '../../../sql/schema/privilege/host-pattern.ts';
+import { serverUuid } from '../../../sql/session/replication/server-uuid.ts';
 import { openCluster } from '../../tikv-lite/client/cluster.ts';
 
 test('host patterns', () => {

@@ -7,8 +7,8 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { Connection } from 'mysql2/promise';
 import { findCharset } from '../../../engine/index.ts';
-import { toUtf8 } from '../../../sql/session/client-text.ts';
-import { parseSqlMode } from '../../../sql/variables/sql-mode.ts';
+import { toUtf8 } from '../../../sql/session/state/client-text.ts';
+import { parseSqlMode } from '../../../sql/session/variables/sql-mode.ts';
 import { type SqlServer, startSqlServer } from './sql-server.ts';
 
 let server: SqlServer;

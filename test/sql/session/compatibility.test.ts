@@ -8,8 +8,8 @@ import {
   HARMLESS_VARIABLES,
   isHarmlessVariable,
   REPORTED_VARIABLES,
-} from '../../../sql/variables/ignored-variables.ts';
-import { findVariable, variableDefinitions } from '../../../sql/variables/variable-definition.ts';
+} from '../../../sql/session/variables/ignored-variables.ts';
+import { findVariable, variableDefinitions } from '../../../sql/session/variables/variable-definition.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..', '..', '..');

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type DelimitedFormat, DelimitedReader, type FileRow } from '../../../sql/files/delimited-rows.ts';
-import { FixedReader } from '../../../sql/files/fixed-rows.ts';
-import { wideCharacters } from '../../../sql/files/multibyte-characters.ts';
+import { type DelimitedFormat, DelimitedReader, type FileRow } from '../../../sql/execution/files/delimited-rows.ts';
+import { FixedReader } from '../../../sql/execution/files/fixed-rows.ts';
+import { wideCharacters } from '../../../sql/execution/files/multibyte-characters.ts';
 
 const TABS: DelimitedFormat = {
   fieldTerminator: '\t',

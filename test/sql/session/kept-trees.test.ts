@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MAX_CLOSED_TEXTS } from '../../../sql/plan-cache/limits.ts';
-import type { PlanSettings } from '../../../sql/plan-cache/plan-settings.ts';
-import { type PreparedText, PreparedTextCache } from '../../../sql/plan-cache/prepared-texts.ts';
+import { MAX_CLOSED_TEXTS } from '../../../sql/session/plan-cache/limits.ts';
+import type { PlanSettings } from '../../../sql/session/plan-cache/plan-settings.ts';
+import { type PreparedText, PreparedTextCache } from '../../../sql/session/plan-cache/prepared-texts.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 
 const SETTINGS = { id: 1 } as PlanSettings;

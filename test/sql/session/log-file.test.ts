@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { MemoryDisk } from '../../../base/index.ts';
-import { LogFile } from '../../../sql/monitoring/logs/log-file.ts';
+import { LogFile } from '../../../sql/session/monitoring/logs/log-file.ts';
 
 it('a line that was cut off costs no other', async () => {
   const disk = new MemoryDisk();

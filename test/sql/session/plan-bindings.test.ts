@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, describe, it } from 'node:test';
 import type { Connection } from 'mysql2/promise';
-import { MAX_BINDING_BYTES, MAX_SESSION_BINDINGS } from '../../../sql/plan-bindings/limits.ts';
+import { MAX_BINDING_BYTES, MAX_SESSION_BINDINGS } from '../../../sql/session/plan-bindings/limits.ts';
 import { rowsOf, type SqlServer, startSqlServer } from './sql-server.ts';
 
 const QUERY = 'SELECT c FROM t WHERE a = 1 AND b > 0';

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { Capability, Command, Status } from '../../../sql/server/wire/constants.ts';
+import { Capability, Command, Status } from '../../../sql/protocol/mysql/wire/constants.ts';
 import { Conversation } from '../../ecosystem/clients/protocol/conversation.ts';
 import { BASIC_CAPABILITIES } from '../../ecosystem/clients/protocol/protocol-client.ts';
 import { type SqlServer, startSqlServer } from './sql-server.ts';

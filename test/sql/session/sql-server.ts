@@ -5,7 +5,7 @@ import mysql, { type Connection, type ConnectionOptions } from 'mysql2/promise';
 import { realEnv } from '../../../base/index.ts';
 import type { SessionLayerOptions } from '../../../sql/index.ts';
 import { openSql, type SqlLayer, type SqlOptions } from '../../../sql/open-sql.ts';
-import { MySqlServer } from '../../../sql/server/mysql-server.ts';
+import { MySqlServer } from '../../../sql/protocol/mysql/mysql-server.ts';
 import { helpersOfTests } from '../support/helpers.ts';
 import { openTestStorage } from '../support/test-storage.ts';
 

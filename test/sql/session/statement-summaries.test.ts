@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { realEnv } from '../../../base/index.ts';
 import { DEFAULT_PARSER_MODE } from '../../../parser/sql-mode.ts';
-import { MAX_STATEMENT_SUMMARIES } from '../../../sql/monitoring/limits.ts';
-import { StatementSummaries } from '../../../sql/monitoring/statement-summaries.ts';
+import { MAX_STATEMENT_SUMMARIES } from '../../../sql/session/monitoring/limits.ts';
+import { StatementSummaries } from '../../../sql/session/monitoring/statement-summaries.ts';
 
 test('clearing the summaries also clears the one that counts digests beyond the limit', () => {
   const summaries = new StatementSummaries(realEnv.clock);

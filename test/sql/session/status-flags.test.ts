@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ResultSetHeader } from 'mysql2';
-import { Status } from '../../../sql/server/wire/constants.ts';
+import { Status } from '../../../sql/protocol/mysql/wire/constants.ts';
 import { startSqlServer } from './sql-server.ts';
 
 test('only a full table scan sets the status flag NO_INDEX_USED', async (t) => {

@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { after, before, type TestContext, test } from 'node:test';
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { IdAllocator } from '../../../sql/catalog/id-allocator.ts';
-import { PlanCache } from '../../../sql/plan-cache/plan-cache.ts';
-import { AccountAccess } from '../../../sql/privilege/account-access.ts';
-import { StatisticsManager } from '../../../sql/statistics/statistics-manager.ts';
+import { IdAllocator } from '../../../sql/schema/catalog/id-allocator.ts';
+import { AccountAccess } from '../../../sql/schema/privilege/account-access.ts';
+import { StatisticsManager } from '../../../sql/schema/statistics/statistics-manager.ts';
+import { PlanCache } from '../../../sql/session/plan-cache/plan-cache.ts';
 import { type SqlServer, startSqlServer } from './sql-server.ts';
 
 const COLUMNS = 'id INT AUTO_INCREMENT PRIMARY KEY, parent INT, code CHAR(3) UNIQUE';

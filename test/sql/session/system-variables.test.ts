@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Datum, Decimal, fieldTypes, type SqlWarning } from '../../../engine/index.ts';
-import { normalizeSqlMode, parseSqlMode, sqlModeFromNumber } from '../../../sql/variables/sql-mode.ts';
+import { normalizeSqlMode, parseSqlMode, sqlModeFromNumber } from '../../../sql/session/variables/sql-mode.ts';
 import {
   findVariable,
   type VariableDefinition,
   variableDefinitions,
   variableText,
-} from '../../../sql/variables/variable-definition.ts';
-import { convertForVariable } from '../../../sql/variables/variable-values.ts';
+} from '../../../sql/session/variables/variable-definition.ts';
+import { convertForVariable } from '../../../sql/session/variables/variable-values.ts';
 
 function variable(name: string): VariableDefinition {
   const found = findVariable(name);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findTimeZone } from '../../../engine/index.ts';
-import { timeZoneOf } from '../../../sql/variables/time-zone.ts';
+import { timeZoneOf } from '../../../sql/session/variables/time-zone.ts';
 import { rowsOf, startSqlServer } from './sql-server.ts';
 
 function zone(name: string): NonNullable<ReturnType<typeof findTimeZone>> {

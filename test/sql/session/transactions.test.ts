@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { InterruptibleWaits, type Key, keyOf, NO_TS, realEnv } from '../../../base/index.ts';
-import { CatalogSnapshot } from '../../../sql/catalog/catalog-snapshot.ts';
-import { fixedFeatures } from '../../../sql/catalog/gateway-features.ts';
-import { ServerLocks } from '../../../sql/catalog/server-locks.ts';
+import { CatalogSnapshot } from '../../../sql/schema/catalog/catalog-snapshot.ts';
+import { fixedFeatures } from '../../../sql/schema/catalog/gateway-features.ts';
+import { ServerLocks } from '../../../sql/schema/catalog/server-locks.ts';
 import {
   type IsolationLevel,
   type TransactionCharacteristics,
   TransactionControl,
-} from '../../../sql/session/transaction-control.ts';
-import { transactionFailure } from '../../../sql/session/transaction-errors.ts';
+} from '../../../sql/session/state/transaction-control.ts';
+import { transactionFailure } from '../../../sql/session/state/transaction-errors.ts';
 import { type Storage, TransactionError } from '../../../tikv-lite/index.ts';
 import { openCluster, text } from '../../tikv-lite/client/cluster.ts';
 

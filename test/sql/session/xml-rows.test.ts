@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findCharset } from '../../../engine/index.ts';
-import type { FileRow } from '../../../sql/files/delimited-rows.ts';
-import { XmlReader } from '../../../sql/files/xml-rows.ts';
+import type { FileRow } from '../../../sql/execution/files/delimited-rows.ts';
+import { XmlReader } from '../../../sql/execution/files/xml-rows.ts';
 
 function rowsOf(document: string, pieceBytes: number): FileRow['fields'][] {
   const charset = findCharset('utf8mb4');

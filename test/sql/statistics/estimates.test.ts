@@ -7,10 +7,10 @@ import { test } from 'node:test';
 
 import { SeededRandom } from '../../../base/index.ts';
 import { type Datum, type Expression, type FieldType, fieldTypes } from '../../../engine/index.ts';
-import { CollectedEstimates } from '../../../sql/statistics/collected-estimates.ts';
-import { decodeCollected, encodeCollected } from '../../../sql/statistics/collected-table.ts';
-import type { TableEstimates } from '../../../sql/statistics/table-estimates.ts';
-import { constantsOnly } from '../../../sql/statistics/table-estimates.ts';
+import { CollectedEstimates } from '../../../sql/schema/statistics/collected-estimates.ts';
+import { decodeCollected, encodeCollected } from '../../../sql/schema/statistics/collected-table.ts';
+import type { TableEstimates } from '../../../sql/schema/statistics/table-estimates.ts';
+import { constantsOnly } from '../../../sql/schema/statistics/table-estimates.ts';
 import { collectRows } from './sampled-table.ts';
 
 const int = fieldTypes.bigint();

@@ -18,9 +18,9 @@ import {
   plainTable,
   type TableInfo,
 } from '../../../engine/index.ts';
-import { collectTable } from '../../../sql/statistics/collect-table.ts';
-import type { CollectedTable } from '../../../sql/statistics/collected-table.ts';
-import { tableCodec } from '../../../sql/table/table-codec.ts';
+import { collectTable } from '../../../sql/schema/statistics/collect-table.ts';
+import type { CollectedTable } from '../../../sql/schema/statistics/collected-table.ts';
+import { tableCodec } from '../../../sql/schema/table/table-codec.ts';
 import type { Reader } from '../../../tikv-lite/index.ts';
 
 const UTC = defined(findTimeZone('UTC'), 'UTC is a time zone');

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { bytesOfPairs, type Key, type KvPair } from '../../../base/index.ts';
 import type { PackedRows } from '../../../engine/index.ts';
-import { SpreadPages } from '../../../sql/statistics/spread-pages.ts';
+import { SpreadPages } from '../../../sql/schema/statistics/spread-pages.ts';
 
 const ROWS = 40_000;
 const PER_PAGE = 100;

@@ -5,7 +5,7 @@ import { after, before, test } from 'node:test';
 import { keyOf, prefixRange, realEnv } from '../../../base/index.ts';
 import { decodeIntHandle, fieldTypes, handleOfRecordKey, isIndexKey, isRecordKey } from '../../../engine/index.ts';
 import { type LoadData, parse } from '../../../parser/index.ts';
-import { LoadTotals } from '../../../sql/dml/load-rows.ts';
+import { LoadTotals } from '../../../sql/execution/dml/load-rows.ts';
 import { statementOf } from '../../../tikv-lite/index.ts';
 import { openMemoryStore } from '../support/memory-store.ts';
 import { SqlHarness } from '../support/sql-harness.ts';

@@ -4,7 +4,7 @@
  */
 
 import type { Expression, MemoryTracker } from '../../../../engine/index.ts';
-import { isVolatile, sameExpression } from '../../../plan/expressions.ts';
+import { isVolatile, sameExpression } from '../../../planning/plan/expressions.ts';
 import type { KernelWriter } from '../kernel.ts';
 import type { ComputedColumn } from '../pipeline/buffers.ts';
 import { isNull, type Term, type TermWriter } from '../term.ts';

@@ -7,7 +7,8 @@ import {
   type FieldType,
   type MemoryTracker,
 } from '../../../../engine/index.ts';
-import { type NumberForm, writeLimbs } from '../../../../tikv-lite/index.ts';
+import { writeLimbs } from '../../storage/limbs.ts';
+import type { NumberForm } from '../../storage/number-form.ts';
 import { boxOf, flooredInteger, NO_PLACE } from '../form.ts';
 import type { NumberColumn } from '../number-rows.ts';
 import type { ComputedColumn } from '../pipeline/buffers.ts';

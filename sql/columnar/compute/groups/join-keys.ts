@@ -1,7 +1,8 @@
 /** Encodes a join key as one number that is equal on both sides exactly if the values are. */
 
 import type { Datum, FieldType, MemoryTracker } from '../../../../engine/index.ts';
-import { type NumberForm, writeLimbs } from '../../../../tikv-lite/index.ts';
+import { writeLimbs } from '../../storage/limbs.ts';
+import type { NumberForm } from '../../storage/number-form.ts';
 import { amongNumbers, boxOf, type Form, flooredInteger, NO_PLACE, type Places } from '../form.ts';
 import type { KernelWriter } from '../kernel.ts';
 import { EXACT, isNull, isSameForm, type Term, UNBOUND } from '../terms/term-code.ts';

@@ -10,10 +10,14 @@ import {
   type EvaluationContext,
   type MemoryTracker,
 } from '../../../../engine/index.ts';
-import type { TableView } from '../../../../tikv-lite/index.ts';
-import { type ExecutionContext, type OperatorFactory, withEvaluation } from '../../../executor/execution-context.ts';
-import type { OperatorWatch } from '../../../executor/instrumented-operator.ts';
-import type { PhysicalPlan, PhysicalScan } from '../../../plan/physical-plan.ts';
+import {
+  type ExecutionContext,
+  type OperatorFactory,
+  withEvaluation,
+} from '../../../execution/executor/execution-context.ts';
+import type { OperatorWatch } from '../../../execution/executor/instrumented-operator.ts';
+import type { PhysicalPlan, PhysicalScan } from '../../../planning/plan/physical-plan.ts';
+import type { TableView } from '../../storage/table-view.ts';
 import { Unfit } from '../form.ts';
 import type { SpillTarget } from '../spill/spilled-rows.ts';
 import { HeldMemory, isOutOfMemory } from './held-memory.ts';

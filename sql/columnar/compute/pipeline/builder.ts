@@ -4,7 +4,7 @@
  */
 
 import type { EvaluationContext, Expression, MemoryTracker } from '../../../../engine/index.ts';
-import type { PhysicalPlan } from '../../../plan/physical-plan.ts';
+import type { PhysicalPlan } from '../../../planning/plan/physical-plan.ts';
 import { watchedLoop, watchedStream } from '../loop-statistics.ts';
 import { numberRows, RowsSink } from '../row-writer.ts';
 import type { ComputedRows } from '../source.ts';

@@ -3,7 +3,7 @@
  * runs on rows for the rest of the statement, so the failure is not repeated. The plans below them stay fused.
  */
 
-import { type PhysicalPlan, physicalChildren } from '../../../plan/physical-plan.ts';
+import { type PhysicalPlan, physicalChildren } from '../../../planning/plan/physical-plan.ts';
 import { type FusedStatement, fallbackReasonOf } from './attempt.ts';
 import { isOutOfMemory } from './held-memory.ts';
 

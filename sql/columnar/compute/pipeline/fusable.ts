@@ -1,7 +1,7 @@
 /** Decides which operators of a plan the generated loops compute. */
 
 import { compileExpression, type Expression } from '../../../../engine/index.ts';
-import { type PhysicalPlan, physicalChildren } from '../../../plan/physical-plan.ts';
+import { type PhysicalPlan, physicalChildren } from '../../../planning/plan/physical-plan.ts';
 import { isKnownAggregate } from '../group-step.ts';
 import { isKnownWindowFunction } from '../window/functions.ts';
 

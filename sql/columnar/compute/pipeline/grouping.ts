@@ -1,7 +1,7 @@
 /** Hash aggregation as a part of other operators, such as DISTINCT and ROLLUP. */
 
 import type { AggregateDescriptor, Expression, FieldType } from '../../../../engine/index.ts';
-import type { PhysicalAggregate, PhysicalPlan } from '../../../plan/physical-plan.ts';
+import type { PhysicalAggregate, PhysicalPlan } from '../../../planning/plan/physical-plan.ts';
 import { Groups } from '../group-step.ts';
 import type { ComputedRows } from '../source.ts';
 import type { Stream } from '../stream.ts';

@@ -6,7 +6,7 @@ import {
   type PhysicalLoopJoin,
   type PhysicalPlan,
   physicalChildren,
-} from '../../../plan/physical-plan.ts';
+} from '../../../planning/plan/physical-plan.ts';
 import { bloomFilterOf } from '../bloom-filter.ts';
 import { JoinBuild, withoutDuplicateKeys } from '../join-step.ts';
 import { isMarkedJoin, MarkedJoin } from '../marked-join.ts';

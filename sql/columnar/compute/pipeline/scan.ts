@@ -1,7 +1,7 @@
 /** The pipelines of scans, filters and projections. */
 
 import type { ColumnInfo, EvaluationContext, Expression } from '../../../../engine/index.ts';
-import type { TableView } from '../../../../tikv-lite/index.ts';
+import type { TableView } from '../../storage/table-view.ts';
 import { type Bound, type ColumnPredicate, columnAt, columnPredicatesOf } from '../column-predicates.ts';
 import { isQuiet } from '../fixed.ts';
 import { RuntimeFilter } from '../runtime-filter.ts';

@@ -1,6 +1,6 @@
 /** The pipelines of ORDER BY and LIMIT. */
 
-import { compileLimit } from '../../../executor/compile-plan.ts';
+import { compileLimit } from '../../../execution/executor/compile-plan.ts';
 import { isQuiet } from '../fixed.ts';
 import type { NumberRows } from '../number-rows.ts';
 import { copyValues } from '../own-values.ts';

@@ -12,7 +12,7 @@ import {
   HashAggregation,
   type Operator,
 } from '../../../../engine/index.ts';
-import type { PhysicalAggregate } from '../../../plan/physical-plan.ts';
+import type { PhysicalAggregate } from '../../../planning/plan/physical-plan.ts';
 import { Groups } from '../group-step.ts';
 import { fallbackReasonOf } from '../pipeline/attempt.ts';
 import type { PipelineBuilder } from '../pipeline/builder.ts';

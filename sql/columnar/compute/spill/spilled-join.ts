@@ -5,7 +5,7 @@
  */
 
 import type { MemoryTracker } from '../../../../engine/index.ts';
-import type { PhysicalJoinType } from '../../../plan/physical-plan.ts';
+import type { PhysicalJoinType } from '../../../planning/plan/physical-plan.ts';
 import { NO_PLACE } from '../form.ts';
 import type { JoinBuild } from '../join-step.ts';
 import type { JoinTable } from '../join-table.ts';

@@ -16,7 +16,8 @@ import {
   isPure,
   type Vector,
 } from '../../../../engine/index.ts';
-import { type NumberForm, numberFormOf, toInteger, writeLimbs } from '../../../../tikv-lite/index.ts';
+import { writeLimbs } from '../../storage/limbs.ts';
+import { type NumberForm, numberFormOf, toInteger } from '../../storage/number-form.ts';
 import { boxOf, type Form, Unfit, unboxTo, ValueList } from '../form.ts';
 import { FALSE, TRUE, UNKNOWN } from '../text/entry-test.ts';
 import { LIMB, limbsOfWords, type Wide } from '../wide/limb-code.ts';

@@ -1,7 +1,7 @@
 /** Compiles conditions to JavaScript booleans. Three-valued logic needs two of them: one for TRUE, and one for FALSE. */
 
 import type { CallExpression, Datum, Expression } from '../../../../engine/index.ts';
-import type { NumberForm } from '../../../../tikv-lite/index.ts';
+import type { NumberForm } from '../../storage/number-form.ts';
 import { isFixed } from '../fixed.ts';
 import { amongNumbers, comparableNumber, flooredInteger } from '../form.ts';
 import { FALSE, TRUE } from '../text/entry-test.ts';

@@ -1,7 +1,7 @@
 /** Compiles the parts of dates and times to arithmetic on their numeric encodings. */
 
 import { type CallExpression, type Expression, localTimeOperand } from '../../../../engine/index.ts';
-import { dateOrigin, unitsPerDay } from '../../../../tikv-lite/index.ts';
+import { dateOrigin, unitsPerDay } from '../../storage/number-form.ts';
 import { MAX_DIVIDEND } from '../wide/long-division.ts';
 import { exactTerm, INT, magnitudeOf, rangeOf, type Term, type TermContext, withValues } from './term-code.ts';
 

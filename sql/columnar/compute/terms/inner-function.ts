@@ -11,7 +11,7 @@ import {
   type EvaluationContext,
   type Expression,
 } from '../../../../engine/index.ts';
-import { rewrite } from '../../../plan/expressions.ts';
+import { rewrite } from '../../../planning/plan/expressions.ts';
 import { isFixed } from '../fixed.ts';
 
 /** With more distinct values than this, caching does not pay. */

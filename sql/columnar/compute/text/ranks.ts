@@ -1,7 +1,7 @@
 /** The sort order of values that loops refer to by place: strings, wide numbers, and anything else. */
 
 import { type FieldType, type MemoryTracker, sortComparatorOf } from '../../../../engine/index.ts';
-import type { TextEntries } from '../../../../tikv-lite/index.ts';
+import type { TextEntries } from '../../storage/dictionary.ts';
 import { NO_PLACE, type Places } from '../form.ts';
 import { WidePlaces } from '../wide/wide-places.ts';
 import { TextColumn } from './text-column.ts';

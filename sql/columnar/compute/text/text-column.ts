@@ -4,7 +4,8 @@
  */
 
 import type { ColumnInfo, Datum } from '../../../../engine/index.ts';
-import type { BlockView, Dictionary, TextEntries } from '../../../../tikv-lite/index.ts';
+import type { Dictionary, TextEntries } from '../../storage/dictionary.ts';
+import type { BlockView } from '../../storage/table-view.ts';
 import { BLOCK_PLACES, type ColumnReader, PLACE_BITS, RECENT_BLOCKS, RecentBlocks } from '../column-reader.ts';
 import { NO_PLACE } from '../form.ts';
 import { TextPlaces, TextRun } from './text-places.ts';

@@ -4,7 +4,7 @@
  */
 
 import { type Collation, comparatorOf, type FieldType, groupKeyOf } from '../../../../engine/index.ts';
-import { entryAt, type TextEntries } from '../../../../tikv-lite/index.ts';
+import { entryAt, type TextEntries } from '../../storage/dictionary.ts';
 import { commonPrefix, haveSameBytes, TextRun } from './text-places.ts';
 
 const SPACE = 0x20;

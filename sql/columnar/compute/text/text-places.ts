@@ -1,7 +1,7 @@
 /** Lists of strings whose bytes can be read without decoding them. */
 
 import type { Datum, MemoryTracker } from '../../../../engine/index.ts';
-import { entryAt, type TextEntries } from '../../../../tikv-lite/index.ts';
+import { entryAt, type TextEntries } from '../../storage/dictionary.ts';
 import { BLOCK_PLACES, PLACE_BITS } from '../column-reader.ts';
 import type { Places } from '../form.ts';
 

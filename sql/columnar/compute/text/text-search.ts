@@ -5,7 +5,7 @@
  */
 
 import { type Collation, type LikePiece, likePieces } from '../../../../engine/index.ts';
-import type { TextEntries } from '../../../../tikv-lite/index.ts';
+import type { TextEntries } from '../../storage/dictionary.ts';
 import { type EntryCondition, FALSE, TRUE, UNDECIDED } from './entry-test.ts';
 import { codePointAt, widthOfLead } from './text-order.ts';
 import type { TextRun } from './text-places.ts';

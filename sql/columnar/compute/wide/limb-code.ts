@@ -3,7 +3,8 @@
  * doubles, which have 20 spare bits, so carries are propagated only when the bounds of a limb require it.
  */
 
-import { limbCountOf, type NumberForm } from '../../../../tikv-lite/index.ts';
+import { limbCountOf } from '../../storage/limbs.ts';
+import type { NumberForm } from '../../storage/number-form.ts';
 import { NO_PLACE } from '../form.ts';
 import type { KernelWriter } from '../kernel.ts';
 import { isName, isNull, rangeOf, type Term, temporary } from '../terms/term-code.ts';

@@ -1,6 +1,6 @@
 /** Decimal division of safe integers whose quotient, or whose shifted dividend, exceeds 2^53. */
 
-import { writeLimbs } from '../../../../tikv-lite/index.ts';
+import { writeLimbs } from '../../storage/limbs.ts';
 import { LIMB } from './limb-code.ts';
 
 /** A limb times 10^6 is still a safe integer. */

@@ -7,7 +7,7 @@ import {
   type FieldType,
   MAX_DECIMAL_SCALE,
 } from '../../../../engine/index.ts';
-import type { NumberForm } from '../../../../tikv-lite/index.ts';
+import type { NumberForm } from '../../storage/number-form.ts';
 import type { KernelWriter } from '../kernel.ts';
 import { decimalDivision, unlessZero } from '../terms/numbers.ts';
 import { branchesOf, isSameForm, magnitudeOf, outOfRange, type TermContext, temporary } from '../terms/term-code.ts';

@@ -1,18 +1,10 @@
 /** Lists of exact numbers that may exceed 2^53, whose 32-bit limbs can be read without creating a bigint. */
 
 import type { ColumnInfo, Datum, MemoryTracker } from '../../../../engine/index.ts';
-import {
-  type BlockView,
-  type ColumnPart,
-  fromInteger,
-  hasUnsignedLimbs,
-  limbCountOf,
-  type NumberForm,
-  numberFormOf,
-  readLimbs,
-  toInteger,
-  writeLimbs,
-} from '../../../../tikv-lite/index.ts';
+import type { ColumnPart } from '../../storage/column.ts';
+import { limbCountOf, readLimbs, writeLimbs } from '../../storage/limbs.ts';
+import { fromInteger, hasUnsignedLimbs, type NumberForm, numberFormOf, toInteger } from '../../storage/number-form.ts';
+import type { BlockView } from '../../storage/table-view.ts';
 import { BLOCK_PLACES, type ColumnReader, PLACE_BITS, RECENT_BLOCKS, RecentBlocks } from '../column-reader.ts';
 import { NO_PLACE, type Places } from '../form.ts';
 import type { KernelWriter } from '../kernel.ts';

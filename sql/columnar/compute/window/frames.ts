@@ -1,7 +1,7 @@
 /** The partitions, peer groups and frames of rows that are sorted for a window. */
 
 import { compileExpression, type EvaluationContext, type FieldType } from '../../../../engine/index.ts';
-import type { FrameBound, WindowFrame } from '../../../plan/logical-plan.ts';
+import type { FrameBound, WindowFrame } from '../../../planning/plan/logical-plan.ts';
 import { Unfit } from '../form.ts';
 import type { ComputedColumn } from '../pipeline/buffers.ts';
 import { nullsFirstOrder } from '../sort/place-order.ts';

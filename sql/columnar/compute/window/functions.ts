@@ -7,7 +7,7 @@ import {
   type MemoryTracker,
   type WindowDescriptor,
 } from '../../../../engine/index.ts';
-import type { WindowFrame } from '../../../plan/logical-plan.ts';
+import type { WindowFrame } from '../../../planning/plan/logical-plan.ts';
 import { boxOf, type Form, NO_PLACE, Unfit } from '../form.ts';
 import { averagesOf, exactColumn, integersOf } from '../groups/exact-results.ts';
 import { type ComputedColumn, withActualBounds } from '../pipeline/buffers.ts';

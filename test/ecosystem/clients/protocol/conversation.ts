@@ -1,6 +1,6 @@
 /** Sends protocol commands and prints the server's responses field by field. */
 
-import { Capability, Command, Status } from '../../../../sql/server/wire/constants.ts';
+import { Capability, Command, Status } from '../../../../sql/protocol/mysql/wire/constants.ts';
 import {
   binaryRow,
   type Column,

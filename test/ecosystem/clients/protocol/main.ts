@@ -1,7 +1,7 @@
 /** A raw protocol client that prints every field of every packet. Arguments: PORT DATABASE STATEMENTS-FILE. */
 
 import { readFileSync } from 'node:fs';
-import { Capability, Command } from '../../../../sql/server/wire/constants.ts';
+import { Capability, Command } from '../../../../sql/protocol/mysql/wire/constants.ts';
 import { statementsOf } from '../statements.ts';
 import { Conversation } from './conversation.ts';
 import { BASIC_CAPABILITIES } from './protocol-client.ts';

@@ -1,7 +1,7 @@
 /** Formats every field of a server packet as text, so that the responses of two servers can be compared. */
 
-import { Capability, ColumnFlag, Status, WireType } from '../../../../sql/server/wire/constants.ts';
-import { PayloadReader } from '../../../../sql/server/wire/payload-reader.ts';
+import { Capability, ColumnFlag, Status, WireType } from '../../../../sql/protocol/mysql/wire/constants.ts';
+import { PayloadReader } from '../../../../sql/protocol/mysql/wire/payload-reader.ts';
 
 function namesOf(bits: number, names: Readonly<Record<string, number>>): string {
   const known = Object.entries(names).filter(([, bit]) => (bits & bit) !== 0);

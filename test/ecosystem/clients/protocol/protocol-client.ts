@@ -5,7 +5,7 @@
 
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
-import { Capability } from '../../../../sql/server/wire/constants.ts';
+import { Capability } from '../../../../sql/protocol/mysql/wire/constants.ts';
 import { type Greeting, greetingOf } from './packet-text.ts';
 
 const MAX_FRAME_BYTES = 0xff_ffff;

@@ -3,7 +3,7 @@
  * that it receives.
  */
 
-import { Capability, Command, WireType } from '../../../../sql/server/wire/constants.ts';
+import { Capability, Command, WireType } from '../../../../sql/protocol/mysql/wire/constants.ts';
 import { Conversation } from './conversation.ts';
 import type { SignIn } from './protocol-client.ts';
 

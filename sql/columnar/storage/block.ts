@@ -1,0 +1,95 @@
+/**
+ * The open block of a columnar replica, which takes new rows until it is sealed into a segment. Rows are only appended
+ * and their values never change. For MVCC, each row records when it was added, as an offset from the table's base
+ * timestamp.
+ */
+
+import type { ColumnId } from '../../../base/index.ts';
+import type { Datum, PackedRows } from '../../../engine/index.ts';
+import { ensureCapacity } from './array-growth.ts';
+import type { Column } from './column.ts';
+import { summaryOf } from './part-summary.ts';
+import { Removals } from './removals.ts';
+import { KeyList, NO_ROW } from './row-keys.ts';
+import type { BlockContents } from './table-view.ts';
+
+/** The approximate memory for an entry of the key index, in addition to its characters. */
+const INDEX_ENTRY_BYTES = 64;
+
+export class OpenBlock {
+  readonly columns: ReadonlyMap<ColumnId, Column>;
+  readonly keys = new KeyList();
+  readonly removals = new Removals();
+  /** The insertion times. Undefined if all rows existed at the base timestamp. */
+  #added: Float64Array | undefined;
+  #lastAdded = 0;
+  /** The newest row of each key. It is built by the first lookup, so the initial load does not pay for it. */
+  readonly #index = new Map<string, number>();
+  #indexedRows = 0;
+  #contents: BlockContents | undefined;
+
+  constructor(columns: ReadonlyMap<ColumnId, Column>) {
+    this.columns = columns;
+  }
+
+  get length(): number {
+    return this.keys.length;
+  }
+
+  /** The approximate memory size. */
+  get bytes(): number {
+    let bytes = this.keys.size + this.removals.bytes + (this.#added?.byteLength ?? 0);
+    if (this.#index.size > 0) bytes += this.#index.size * INDEX_ENTRY_BYTES + this.keys.bytes.length;
+    for (const column of this.columns.values()) bytes += column.bytes;
+    return bytes;
+  }
+
+  get largestColumnBytes(): number {
+    let bytes = 0;
+    for (const column of this.columns.values()) bytes = Math.max(bytes, column.bytes);
+    return bytes;
+  }
+
+  /** `values` has an array for each column, in the block's order. Rows of the initial snapshot have no `times`. */
+  append(rows: PackedRows, values: readonly (readonly Datum[])[], times?: Float64Array): void {
+    const first = this.length;
+    let at = 0;
+    for (const column of this.columns.values()) column.append(values[at++]!);
+    this.keys.addRows(rows);
+    this.#contents = undefined;
+    if (times === undefined) return;
+    this.#added = ensureCapacity(this.#added ?? new Float64Array(0), this.length);
+    this.#added.set(times, first);
+    this.#lastAdded = times.reduce((last, time) => Math.max(last, time), this.#lastAdded);
+  }
+
+  /** Returns the live row with this key, or NO_ROW. */
+  find(key: string): number {
+    for (; this.#indexedRows < this.length; this.#indexedRows++) {
+      this.#index.set(this.keys.keyAt(this.#indexedRows), this.#indexedRows);
+    }
+    const place = this.#index.get(key);
+    return place === undefined || this.removals.has(place) ? NO_ROW : place;
+  }
+
+  /** The current rows. It is the same object until more are appended. */
+  get contents(): BlockContents {
+    if (this.#contents !== undefined) return this.#contents;
+    const { length } = this;
+    const added = this.#added;
+    const keys = new KeyList(length, this.keys.ends, this.keys.bytes);
+    const parts = new Map([...this.columns].map(([id, { part }]) => [id, part]));
+    const summaries = new Map([...this.columns].map(([id, { part, bytes }]) => [id, summaryOf(part, bytes)]));
+    this.#contents = {
+      length,
+      columnIds: [...parts.keys()],
+      lastAdded: this.#lastAdded,
+      summary: (column) => summaries.get(column),
+      part: (column) => parts.get(column),
+      added: () => added,
+      keys: () => keys,
+      hasWideHandles: () => keys.hasWideHandles(),
+    };
+    return this.#contents;
+  }
+}

@@ -1,0 +1,416 @@
+/**
+ * The columnar replica of one table. It starts from a snapshot and applies later changes in commit order: an updated
+ * row is marked as removed and appended again. Each row records when it was added and removed, so a reader at any
+ * retained timestamp sees the same data as in the row store.
+ *
+ * New rows go to one open block, and all other blocks are sealed into segments. Changes are buffered until the resolved
+ * timestamp (`resolvedTs`) has passed them. After any error, the table must be discarded.
+ */
+
+import { type ColumnId, earlierTs, lowerBound, type Ts } from '../../../base/index.ts';
+import {
+  type ColumnInfo,
+  type Datum,
+  type FieldType,
+  LARGE_ROW,
+  type PackedAppender,
+  type PackedRows,
+  packedAppender,
+  ROW_HEADER_BYTES,
+  type TableInfo,
+  UTC,
+} from '../../../engine/index.ts';
+import { OpenBlock } from './block.ts';
+import type { ChangeBatch } from './change-batch.ts';
+import { Column } from './column.ts';
+import { chooseMerge, mergeBlocks, type SealedBlock } from './compaction.ts';
+import { APPENDED_ROWS, FOLDED_BYTES, KEPT_MS, SEALED_AFTER_LOAD_ROWS, TIDY_MS } from './limits.ts';
+import { type Change, isDeletion, PendingChanges, packedRows } from './pending-changes.ts';
+import { NEVER, Removals } from './removals.ts';
+import { hashOfKey, KeyList, keyOfRow, NO_ROW } from './row-keys.ts';
+import type { SavedBlock, SavedTable, TableStorage } from './saved-table.ts';
+import { CacheSlot } from './segments/part-cache.ts';
+import { type EncodedSegment, encodeContents, Segment } from './segments/segment.ts';
+import { TableDictionaries } from './table-dictionaries.ts';
+import { type BlockContents, type BlockState, ReplicaView, type VisibleRows } from './table-view.ts';
+
+/** The replica cannot apply further changes and has to be rebuilt. */
+export class CopyOutdated extends Error {
+  override readonly name = 'CopyOutdated';
+}
+
+/** The bytes that a replica holds outside the cache, by what frees them. */
+export interface ResidentMemory {
+  /** The open block and the pending changes, which `flush` moves to files. */
+  readonly buffers: number;
+  /** The times of recent removals, which `forgetHistory` frees. */
+  readonly history: number;
+  readonly dictionaries: number;
+  /** The footers of segments, and the bitmaps of their removed rows. */
+  readonly footers: number;
+}
+
+interface Identity {
+  readonly id: number;
+  readonly visible: CacheSlot<VisibleRows>;
+}
+
+type Sealed = SealedBlock & Identity;
+
+export class ColumnTable {
+  /** The timestamp of the initial snapshot. */
+  readonly baseTs: Ts;
+  readonly #storage: TableStorage;
+  #resolvedTs: Ts;
+  /** Reads at earlier times may miss rows. */
+  #oldest = 0;
+  #table: TableInfo;
+  #columns: readonly ColumnInfo[] = [];
+  #decode: PackedAppender = () => undefined;
+  readonly #dictionaries: TableDictionaries;
+  readonly #pending: PendingChanges;
+  #sealed: Sealed[] = [];
+  #open: ({ readonly block: OpenBlock } & Identity) | undefined;
+  /** A copy of the open block's rows as a segment, for the manifest. */
+  #savedOpen: EncodedSegment | undefined;
+  #lastBlockId = 0;
+  /** When `tidy` last found nothing to do. */
+  #tidied: { readonly lastBlockId: number; readonly ts: Ts } | undefined;
+  /** The last key of the initial snapshot so far. Undefined when no load is in progress. */
+  #lastLoaded: string | undefined;
+  /** The number of live rows. */
+  rows = 0;
+
+  constructor(table: TableInfo, baseTs: Ts, storage: TableStorage) {
+    this.#table = table;
+    this.#storage = storage;
+    this.baseTs = baseTs;
+    this.#resolvedTs = baseTs;
+    this.#dictionaries = new TableDictionaries(storage);
+    this.#pending = new PendingChanges(storage);
+    this.define(table);
+  }
+
+  /** Restores a saved replica. It reads the dictionaries, but no segment. Throws SegmentDamaged. */
+  static restore(saved: SavedTable, storage: TableStorage): ColumnTable {
+    const copy = new ColumnTable(saved.table, saved.baseTs, storage);
+    for (const dictionary of saved.dictionaries) copy.#dictionaries.restore(dictionary);
+    for (const block of saved.blocks) {
+      copy.#sealed.push(copy.#sealedBlock(block, Removals.of(block.removed)));
+      copy.rows += block.footer.length - block.removed.count;
+    }
+    copy.#resolvedTs = saved.resolvedTs;
+    copy.#oldest = saved.oldest;
+    return copy;
+  }
+
+  /** Returns the state as of `resolvedTs`. The storage has been given all of its files. */
+  save(): SavedTable {
+    const blocks = this.#sealed.map(
+      ({ segment: { footer, file }, removals }): SavedBlock => ({ footer, file, removed: removals.snapshot }),
+    );
+    const open = this.#open?.block;
+    if (open !== undefined) {
+      this.#savedOpen = this.#encode(open);
+      blocks.push({ ...this.#savedOpen, removed: open.removals.snapshot });
+    }
+    const { baseTs, resolvedTs } = this;
+    const dictionaries = this.#dictionaries.save();
+    return { table: this.#table, baseTs, resolvedTs, oldest: this.#oldest, blocks, dictionaries };
+  }
+
+  get memory(): ResidentMemory {
+    let [footers, history] = [0, 0];
+    for (const { segment, removals } of this.#sealed) {
+      footers += segment.residentBytes + removals.bytes - removals.listBytes;
+      history += removals.listBytes;
+    }
+    const buffers = (this.#open?.block.bytes ?? 0) + this.#pending.bytes;
+    return { buffers, history, dictionaries: this.#dictionaries.bytes, footers };
+  }
+
+  get resolvedTs(): Ts {
+    return this.#resolvedTs;
+  }
+
+  /** Applies a new table definition. Throws CopyOutdated if the rows would have to be read again. */
+  define(table: TableInfo): void {
+    const before = new Map(this.#columns.map((column) => [column.id, column]));
+    for (const column of table.columns) {
+      const known = before.get(column.id);
+      if (known !== undefined && !isSameForm(known.type, column.type))
+        throw new CopyOutdated(`the type of column ${column.name} has changed`);
+    }
+    const isSame =
+      table.columns.length === before.size && table.columns.every(({ id }, i) => this.#columns[i]?.id === id);
+    if (!isSame) this.#seal();
+    this.#table = table;
+    this.#columns = table.columns;
+    const offsets = table.columns.map(({ offset }) => offset);
+    this.#decode = packedAppender(table, undefined, offsets);
+  }
+
+  /** Frees the cached data of a replica that is dropped. Running queries can still read their views. */
+  close(): void {
+    for (const block of this.#sealed) this.#evict(block);
+    if (this.#open !== undefined) this.#storage.cache.drop(this.#open.visible);
+  }
+
+  // ---- rows ----
+
+  /** Loads rows of the initial snapshot, in key order, before any change is applied. */
+  load(rows: PackedRows): void {
+    if (rows.count === 0) return;
+    const keys = new KeyList();
+    keys.addRows(rows);
+    if (!keys.isAscending() || keys.compare(0, this.#lastLoaded ?? '') <= 0) {
+      throw new CopyOutdated('the snapshot has a key twice or out of order');
+    }
+    this.#lastLoaded = keys.keyAt(rows.count - 1);
+    for (let from = 0; from < rows.count; ) {
+      const count = Math.min(this.#room(), rows.count - from);
+      this.#append({ bytes: rows.bytes, places: rows.places.subarray(4 * from, 4 * (from + count)), count });
+      this.#sealIfFull();
+      from += count;
+    }
+    this.rows += rows.count;
+  }
+
+  /** Returns the number of rows to append next. */
+  #room(): number {
+    return Math.min(APPENDED_ROWS, this.#storage.blockRows - (this.#open?.block.length ?? 0));
+  }
+
+  #append(rows: PackedRows, times?: Float64Array): OpenBlock {
+    this.#checkKnown(rows);
+    this.#dictionaries.updateLimits();
+    this.#open ??= {
+      ...this.#identity(),
+      block: new OpenBlock(
+        new Map(this.#columns.map(({ id, type }) => [id, new Column(type, this.#dictionaries.of(id))])),
+      ),
+    };
+    const values = this.#columns.map((): Datum[] => []);
+    this.#decode(values, rows, UTC);
+    this.#open.block.append(rows, values, times);
+    return this.#open.block;
+  }
+
+  /** Rejects rows with a column that the table definition lacks, because its values would be lost. */
+  #checkKnown({ bytes, places, count }: PackedRows): void {
+    const { nextColumnId } = this.#table;
+    for (let i = 0; i < count; i++) {
+      if (lastColumnId(bytes, places[4 * i + 2]!) >= nextColumnId)
+        throw new CopyOutdated('a row has a column that the replica does not know');
+    }
+  }
+
+  // ---- sealing ----
+
+  #identity(): Identity {
+    return { id: ++this.#lastBlockId, visible: new CacheSlot() };
+  }
+
+  #sealedBlock(encoded: EncodedSegment, removals: Removals): Sealed {
+    return { ...this.#identity(), segment: new Segment(encoded, this.#storage, this.#dictionaries.of), removals };
+  }
+
+  #sealIfFull(): void {
+    const { length, largestColumnBytes } = this.#open!.block;
+    if (length === this.#storage.blockRows || largestColumnBytes > this.#storage.partBytes) this.#seal();
+  }
+
+  #seal(): void {
+    if (this.#open === undefined) return;
+    const { block, visible } = this.#open;
+    const sealed = this.#sealedBlock(this.#encode(block), block.removals);
+    for (const [id, { part, bytes }] of block.columns) sealed.segment.preload(id, part, bytes);
+    this.#sealed.push(sealed);
+    this.#storage.cache.drop(visible);
+    this.#open = undefined;
+    this.#savedOpen = undefined;
+  }
+
+  /** Returns the open block as a segment whose file the storage has. It replaces an earlier one with fewer rows. */
+  #encode({ contents, removals }: OpenBlock): EncodedSegment {
+    if (this.#savedOpen?.footer.length === contents.length) return this.#savedOpen;
+    const isLive = (place: number): boolean => !removals.has(place);
+    const encoded = encodeContents(contents, contents.columnIds, this.#storage.values, isLive);
+    this.#storage.keep(encoded.file);
+    if (this.#savedOpen !== undefined) this.#storage.retire(this.#savedOpen.file);
+    return encoded;
+  }
+
+  /** Frees memory by moving the open block or the pending changes to a file, whichever is larger. */
+  flush(): void {
+    if (this.#pending.bytes > (this.#open?.block.bytes ?? 0)) this.#pending.spill();
+    else this.#seal();
+  }
+
+  // ---- changes ----
+
+  /** Buffers changes. They become visible once `resolve` has passed them. */
+  change(batch: ChangeBatch): void {
+    const times = new Float64Array(batch.rows.count);
+    for (let at = 0; at < times.length; at++) times[at] = this.#timeOf(batch.commitTs(at));
+    this.#pending.add(batch.rows, times);
+  }
+
+  #timeOf(ts: Ts): number {
+    return Number(ts - this.baseTs);
+  }
+
+  /** Applies the buffered changes up to `ts`. All commits at or below it must have been delivered. */
+  resolve(ts: Ts): void {
+    if (ts <= this.#resolvedTs) return;
+    const time = this.#timeOf(ts);
+    if (!Number.isSafeInteger(time)) throw new CopyOutdated('the base timestamp of the replica is too old');
+    // The last rows of the snapshot stay apart from changed ones, so their keys remain in order.
+    if (this.#lastLoaded !== undefined && (this.#open?.block.length ?? 0) >= SEALED_AFTER_LOAD_ROWS) this.#seal();
+    this.#lastLoaded = undefined;
+    for (const changes of this.#pending.take(time)) this.#apply(changes);
+    this.#resolvedTs = ts;
+  }
+
+  /** The first change of each key ends its existing row, and each later one ends the version before it. */
+  #apply(changes: readonly Change[]): void {
+    const firstTimes = new Map<string, number>();
+    const versions: (Change & { readonly removed: number })[] = [];
+    for (let i = changes.length - 1; i >= 0; i--) {
+      const change = changes[i]!;
+      const { rows, at, time } = change;
+      const key = keyOfRow(rows, at);
+      if (!isDeletion(change)) versions.push({ rows, at, time, removed: firstTimes.get(key) ?? NEVER });
+      firstTimes.set(key, time);
+    }
+    versions.reverse();
+    this.#removeExisting(firstTimes);
+    for (let from = 0; from < versions.length; ) {
+      const some = versions.slice(from, from + this.#room());
+      const block = this.#append(packedRows(some), new Float64Array(some.map(({ time }) => time)));
+      for (const [i, { removed }] of some.entries()) {
+        if (removed === NEVER) this.rows++;
+        else block.removals.add(block.length - some.length + i, removed);
+      }
+      this.#sealIfFull();
+      from += some.length;
+    }
+  }
+
+  /** Removes the live row of each key at the given time. Each segment is searched once, for all keys in its range. */
+  #removeExisting(times: ReadonlyMap<string, number>): void {
+    const open = this.#open?.block;
+    const keys: string[] = [];
+    for (const [key, time] of times) {
+      const place = open?.find(key) ?? NO_ROW;
+      if (place === NO_ROW) keys.push(key);
+      else this.#remove(open!.removals, place, time);
+    }
+    keys.sort();
+    const hashes = keys.map(hashOfKey);
+    const isFound = new Uint8Array(keys.length);
+    // Recently written rows are the most likely to change again.
+    for (let number = this.#sealed.length - 1; number >= 0; number--) {
+      const { segment, removals } = this.#sealed[number]!;
+      if (removals.count === segment.length) continue;
+      const { least, greatest } = segment.footer.keys!;
+      let find: ReturnType<Segment['index']['finder']> | undefined;
+      for (let at = lowerBound(keys, least); at < keys.length && keys[at]! <= greatest; at++) {
+        if (isFound[at] === 1) continue;
+        find ??= segment.index.finder();
+        const place = find(keys[at]!, hashes[at]!);
+        if (place === NO_ROW || removals.has(place)) continue;
+        this.#remove(removals, place, times.get(keys[at]!)!);
+        isFound[at] = 1;
+      }
+    }
+  }
+
+  #remove(removals: Removals, place: number, time: number): void {
+    removals.add(place, time);
+    this.rows--;
+  }
+
+  // ---- readers ----
+
+  /** Returns undefined if `ts` is older than the retained history or newer than `resolvedTs`. */
+  view(ts: Ts): ReplicaView | undefined {
+    const time = this.#timeOf(ts);
+    if (time < this.#oldest || ts > this.#resolvedTs) return undefined;
+    const states = this.#sealed.map((block) => stateOf(block, block.segment, block.removals));
+    const open = this.#open;
+    if (open !== undefined) states.push(stateOf(open, open.block.contents, open.block.removals));
+    const { columns, nextColumnId } = this.#table;
+    const hasDropped = (column: ColumnId): boolean => column < nextColumnId && !columns.some(({ id }) => id === column);
+    return Object.assign(new ReplicaView(this.#storage, time, states, this.#storage.cache), { hasDropped });
+  }
+
+  // ---- compaction ----
+
+  #timeBefore(ms: number): number {
+    return Math.max(this.#oldest, this.#timeOf(earlierTs(this.#resolvedTs, ms)));
+  }
+
+  /** Drops the removal times that are older than `keptMs`, from the blocks in which they take more than `leastBytes`. */
+  forgetHistory(keptMs: number, leastBytes = 0): void {
+    const oldest = this.#timeBefore(keptMs);
+    for (const { removals } of this.#sealed) {
+      if (removals.listBytes > leastBytes && removals.fold(oldest)) this.#oldest = oldest;
+    }
+  }
+
+  /** Does one step of compaction, which writes at most one segment. Returns whether there was anything to do. */
+  tidy(): boolean {
+    const tidied = this.#tidied;
+    if (tidied?.lastBlockId === this.#lastBlockId && earlierTs(this.#resolvedTs, TIDY_MS) < tidied.ts) return false;
+    this.forgetHistory(KEPT_MS, FOLDED_BYTES);
+    const oldest = this.#timeBefore(KEPT_MS);
+    const blocks = chooseMerge(this.#sealed, oldest, this.#storage);
+    this.#tidied = blocks.length === 0 ? { lastBlockId: this.#lastBlockId, ts: this.#resolvedTs } : undefined;
+    if (blocks.length === 0) return false;
+    this.#oldest = oldest;
+    const options = { columns: this.#columns, oldest, storage: this.#storage, dictionaryOf: this.#dictionaries.of };
+    const merged = mergeBlocks(blocks, options);
+    const replacement = merged === undefined ? [] : [this.#sealedBlock(merged.encoded, merged.removals)];
+    if (merged !== undefined) this.#storage.keep(merged.encoded.file);
+    const replaced = new Set(blocks);
+    this.#sealed = this.#sealed.flatMap((block) =>
+      block === blocks[0] ? replacement : replaced.has(block) ? [] : block,
+    );
+    for (const block of blocks) {
+      this.#evict(block);
+      this.#storage.retire(block.segment.file);
+    }
+    return true;
+  }
+
+  #evict({ segment, visible }: Sealed): void {
+    segment.retire();
+    this.#storage.cache.drop(visible);
+  }
+}
+
+function stateOf({ id, visible }: Identity, contents: BlockContents, removals: Removals): BlockState {
+  return { id, contents, removed: removals.snapshot, visible };
+}
+
+/** Returns the greatest column id in the row. */
+function lastColumnId(bytes: Buffer, start: number): number {
+  const isLarge = (bytes[start + 1]! & LARGE_ROW) !== 0;
+  const notNulls = bytes.readUInt16LE(start + 2);
+  const count = notNulls + bytes.readUInt16LE(start + 4);
+  const idAt = (slot: number): number => {
+    if (slot < 0) return 0;
+    const at = start + ROW_HEADER_BYTES;
+    return isLarge ? bytes.readUInt32LE(at + 4 * slot) : bytes[at + slot]!;
+  };
+  return Math.max(idAt(notNulls - 1), count > notNulls ? idAt(count - 1) : 0);
+}
+
+/** Returns whether stored values of one type have the same meaning in the other. */
+export function isSameForm(one: FieldType, other: FieldType): boolean {
+  if (one.class !== other.class) return false;
+  if (one.class === 'decimal' || one.class === 'datetime') return one.scale === other.scale && one.name === other.name;
+  if (one.class === 'enum' || one.class === 'set') return one.elements.every((text, i) => text === other.elements[i]);
+  return one.class !== 'int' || one.unsigned === other.unsigned;
+}

@@ -1,0 +1,113 @@
+/**
+ * Compaction of sealed blocks. It rewrites those with many dead rows, and merges small ones in tiers, so that a row is
+ * rewritten only a few times however early its block was sealed. A merge holds one decoded column at a time.
+ */
+
+import type { ColumnId } from '../../../base/index.ts';
+import type { ColumnInfo, Datum } from '../../../engine/index.ts';
+import { Column, valuesIn } from './column.ts';
+import type { Dictionary } from './dictionary.ts';
+import { MAX_DEAD_SHARE, MERGED_BLOCKS, SMALL_SHARE } from './limits.ts';
+import { summaryOf } from './part-summary.ts';
+import { forEachRemoval, Removals, visibleRows } from './removals.ts';
+import { KeyList } from './row-keys.ts';
+import type { TableStorage } from './saved-table.ts';
+import { type EncodedSegment, type Segment, SegmentWriter } from './segments/segment.ts';
+
+export interface SealedBlock {
+  readonly segment: Segment;
+  readonly removals: Removals;
+}
+
+interface Candidate<Block> {
+  readonly block: Block;
+  /** The share of a full block that the rows to keep take. */
+  readonly fullness: number;
+}
+
+/** Returns the blocks to rewrite into one next, or none. Rows that were removed by `oldest` are dead. */
+export function chooseMerge<Block extends SealedBlock>(
+  blocks: readonly Block[],
+  oldest: number,
+  { blockRows, partBytes }: TableStorage,
+): readonly Block[] {
+  const wasteful: Candidate<Block>[] = [];
+  const small: Candidate<Block>[] = [];
+  for (const block of blocks) {
+    const { length, largestColumnBytes } = block.segment;
+    const { removals } = block;
+    const dead = removals.count > length * MAX_DEAD_SHARE ? removals.countBy(oldest) : 0;
+    const isWasteful = dead > length * MAX_DEAD_SHARE;
+    const fullness = Math.max(length / blockRows, largestColumnBytes / partBytes);
+    if (isWasteful) wasteful.push({ block, fullness: fullness * (1 - dead / length) });
+    else if (fullness < SMALL_SHARE) small.push({ block, fullness });
+  }
+  if (wasteful.length > 0) return fitting(wasteful, 0).blocks;
+  for (const [start, first] of small.entries()) {
+    const { blocks: run, fullness } = fitting(small, start);
+    if (fullness >= SMALL_SHARE || (run.length >= MERGED_BLOCKS && 2 * first.fullness <= fullness)) return run;
+  }
+  return [];
+}
+
+/** Returns as many candidates from `start` on as fit into one block, and at least one. */
+function fitting<Block>(candidates: readonly Candidate<Block>[], start: number): { blocks: Block[]; fullness: number } {
+  const blocks: Block[] = [];
+  let fullness = 0;
+  for (let at = start; at < candidates.length; at++) {
+    const candidate = candidates[at]!;
+    if (at > start && fullness + candidate.fullness > 1) break;
+    blocks.push(candidate.block);
+    fullness += candidate.fullness;
+  }
+  return { blocks, fullness };
+}
+
+export interface MergeOptions {
+  readonly columns: readonly ColumnInfo[];
+  /** No reader is older than this time. */
+  readonly oldest: number;
+  readonly storage: TableStorage;
+  dictionaryOf(column: ColumnId): Dictionary;
+}
+
+/** Returns undefined if no row is left. Throws SegmentDamaged. */
+export function mergeBlocks(
+  blocks: readonly SealedBlock[],
+  { columns, oldest, storage, dictionaryOf }: MergeOptions,
+): { readonly encoded: EncodedSegment; readonly removals: Removals } | undefined {
+  const sources = blocks
+    .map((block) => ({ ...block, kept: visibleRows(block.segment.length, undefined, block.removals.snapshot, oldest) }))
+    .filter(({ kept }) => kept.length > 0);
+  const length = sources.reduce((sum, { kept }) => sum + kept.length, 0);
+  if (length === 0) return undefined;
+  const writer = new SegmentWriter(length, storage.values);
+  for (const { id, type, originDefault = null } of columns) {
+    const column = new Column(type, dictionaryOf(id));
+    for (const { segment, kept } of sources) {
+      const part = segment.readOnce(id);
+      column.append(part ? valuesIn(part, kept, 0, 0) : new Array<Datum>(kept.length).fill(originDefault));
+    }
+    writer.addColumn(id, column.part, summaryOf(column.part, column.bytes));
+  }
+  const keys = new KeyList();
+  const removals = new Removals();
+  const added = new Float64Array(length);
+  let lastAdded = 0;
+  for (const { segment, removals: before, kept } of sources) {
+    const ownKeys = segment.keys();
+    const times = segment.lastAdded > oldest ? segment.added() : undefined;
+    const moved = new Int32Array(segment.length);
+    for (const place of kept) {
+      moved[place] = keys.length;
+      if (times !== undefined && times[place]! > oldest) added[keys.length] = times[place]!;
+      lastAdded = Math.max(lastAdded, added[keys.length]!);
+      keys.addFrom(ownKeys, place);
+    }
+    forEachRemoval(before.snapshot, (place, time) => {
+      if (time > oldest) removals.add(moved[place]!, time);
+    });
+  }
+  writer.addKeys(keys, (place) => !removals.has(place));
+  return { encoded: writer.finish(lastAdded > 0 ? added : undefined, lastAdded), removals };
+}

@@ -1,0 +1,155 @@
+/**
+ * Reads a chunk of a segment. The chunk is copied into the workspace, the memory of the WebAssembly kernels, where it
+ * is verified and decoded. Each thread has one workspace, so a reader is valid until the next one is created.
+ */
+
+import { ExpectedError } from '../../../../base/index.ts';
+import { KERNEL_BYTES } from './kernel-bytes.ts';
+
+/** See kernels.wat. */
+interface Kernels {
+  unpack(words: number, lanes: number, width: number, base: number, to: number): void;
+  accumulate(at: number, count: number): void;
+  scale(at: number, count: number, factor: number, base: number): void;
+  expandRuns(values: number, lengths: number, count: number, to: number): void;
+  clearAt(gaps: number, count: number, to: number): void;
+  flagAt(gaps: number, count: number, to: number): void;
+  joinDecimals(highs: number, lows: number, count: number, factor: number, to: number): void;
+  joinDoubles(highs: number, lows: number, count: number, to: number): void;
+  decompress(from: number, size: number, to: number): void;
+  hashStripes(at: number, size: number, state: number): void;
+}
+
+declare const WebAssembly: {
+  readonly Memory: new (size: { initial: number }) => { readonly buffer: ArrayBuffer };
+  readonly Module: new (bytes: Uint8Array) => object;
+  readonly Instance: new (module: object, imports: object) => { readonly exports: Kernels };
+};
+
+const PAGE_BYTES = 65_536;
+const FIRST_BYTES = 16 << 20;
+/** A workspace that has grown beyond this is replaced before the next chunk. */
+const KEPT_BYTES = 128 << 20;
+/** The kernels may touch this many bytes after an array. */
+const SLACK_BYTES = 256;
+
+const [PRIME_1, PRIME_2, PRIME_3, PRIME_4, PRIME_5] = [0x9e3779b1, 0x85ebca77, 0xc2b2ae3d, 0x27d4eb2f, 0x165667b1];
+const STRIPE_BYTES = 16;
+
+interface Workspace {
+  readonly kernels: Kernels;
+  readonly bytes: Uint8Array;
+  readonly words: Int32Array;
+}
+
+let compiled: object | undefined;
+let workspace: Workspace | undefined;
+
+/** The memory is replaced instead of grown, because a detached buffer slows down all typed arrays of the thread. */
+function newWorkspace(size: number): Workspace {
+  if (new Uint8Array(Uint16Array.of(1).buffer)[0] !== 1 || typeof WebAssembly === 'undefined') {
+    throw new ExpectedError('columnar replicas need WebAssembly on a little-endian processor');
+  }
+  compiled ??= new WebAssembly.Module(Buffer.from(KERNEL_BYTES, 'base64'));
+  const memory = new WebAssembly.Memory({ initial: Math.ceil(size / PAGE_BYTES) });
+  const { exports } = new WebAssembly.Instance(compiled, { workspace: { memory } });
+  return { kernels: exports, bytes: new Uint8Array(memory.buffer), words: new Int32Array(memory.buffer) };
+}
+
+function rotated(word: number, bits: number): number {
+  return (word << bits) | (word >>> (32 - bits));
+}
+
+export class ChunkReader {
+  readonly #length: number;
+  #workspace: Workspace;
+  /** The next word of the chunk, which starts at address 0. */
+  #at = 0;
+  #free = 0;
+
+  /** The caller fills `input` with the chunk, whose length must be a multiple of 4. */
+  constructor(length: number) {
+    if (workspace === undefined || workspace.bytes.length > KEPT_BYTES) workspace = newWorkspace(FIRST_BYTES);
+    this.#workspace = workspace;
+    this.#length = length;
+    this.allocate(length);
+  }
+
+  static of(chunk: Uint8Array): ChunkReader {
+    const reader = new ChunkReader(chunk.length);
+    reader.input.set(chunk);
+    return reader;
+  }
+
+  get input(): Uint8Array {
+    return this.bytesAt(0, this.#length);
+  }
+
+  /** Like the views that this class returns, it is valid only until the next `allocate`. */
+  get kernels(): Kernels {
+    return this.#workspace.kernels;
+  }
+
+  /** Returns the chunk's XXH32 with seed 0. Node's CRC-32 would take longer than decoding. */
+  checksum(): number {
+    const length = this.#length;
+    const striped = length - (length % STRIPE_BYTES);
+    let hash = PRIME_5;
+    if (striped > 0) {
+      const state = this.allocate(STRIPE_BYTES);
+      const sums = this.integersAt(state, 4);
+      sums.set([PRIME_1 + PRIME_2, PRIME_2, 0, -PRIME_1]);
+      this.kernels.hashStripes(0, striped, state);
+      hash = rotated(sums[0]!, 1) + rotated(sums[1]!, 7) + rotated(sums[2]!, 12) + rotated(sums[3]!, 18);
+    }
+    hash += length;
+    for (const word of this.integersAt(striped, (length - striped) / 4)) {
+      hash = Math.imul(rotated(hash + Math.imul(word, PRIME_3), 17), PRIME_4);
+    }
+    hash = Math.imul(hash ^ (hash >>> 15), PRIME_2);
+    hash = Math.imul(hash ^ (hash >>> 13), PRIME_3);
+    return hash ^ (hash >>> 16);
+  }
+
+  next(): number {
+    return this.#workspace.words[this.#at++]!;
+  }
+
+  /** Skips words of the chunk, and returns their address. */
+  take(words: number): number {
+    this.#at += words;
+    return 4 * (this.#at - words);
+  }
+
+  /** Returns the address of memory that is not cleared. */
+  allocate(size: number): number {
+    const address = this.#free;
+    this.#free += Math.ceil(size / STRIPE_BYTES) * STRIPE_BYTES + SLACK_BYTES;
+    if (this.#free > this.#workspace.bytes.length) {
+      workspace = newWorkspace(this.#free + FIRST_BYTES);
+      workspace.bytes.set(this.bytesAt(0, address));
+      this.#workspace = workspace;
+    }
+    return address;
+  }
+
+  /** Frees the memory at `address`, and all that was allocated after it. */
+  release(address: number): void {
+    this.#free = address;
+  }
+
+  bytesAt(address: number, length: number): Uint8Array {
+    return this.#workspace.bytes.subarray(address, address + length);
+  }
+
+  integersAt(address: number, length: number): Int32Array {
+    return this.#workspace.words.subarray(address / 4, address / 4 + length);
+  }
+
+  /** Copies bytes out of the workspace. */
+  copyOf(address: number, length: number): ArrayBufferLike {
+    const copy = Buffer.allocUnsafeSlow(length);
+    copy.set(this.bytesAt(address, length));
+    return copy.buffer;
+  }
+}

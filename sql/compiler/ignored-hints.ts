@@ -1,0 +1,39 @@
+/** Reports optimizer hints that Shoal ignores although they affect more than the plan in MySQL. */
+
+import type { Hint, Statement } from '../../parser/index.ts';
+import { leadingSelect } from '../planning/binder/prepare-query.ts';
+import { mayChooseGroup } from '../session/resource-groups/resource-group.ts';
+import { isHarmlessVariable } from '../session/variables/ignored-variables.ts';
+import { type Ignored, reportIgnored } from '../statement/compatibility.ts';
+import type { ExecutablePlan } from '../statement/statement-context.ts';
+
+const UNPRIVILEGED_GROUP: Ignored = {
+  what: 'RESOURCE_GROUP hint',
+  instead: 'it needs the RESOURCE_GROUP_ADMIN or RESOURCE_GROUP_USER privilege',
+};
+
+/** Makes each execution of `plan` report such hints of its statement. */
+export function reportIgnoredHints(statement: Statement, plan: ExecutablePlan): void {
+  const ignored = hintsOf(statement).flatMap((hint) => ignoredHint(hint) ?? []);
+  const namesGroup = hintsOf(statement).some(({ name }) => name === 'RESOURCE_GROUP');
+  if (ignored.length === 0 && !namesGroup) return;
+  const execute = plan.execute.bind(plan);
+  plan.execute = (context) => {
+    for (const each of ignored) reportIgnored(context, each);
+    if (namesGroup && !mayChooseGroup(context.access)) reportIgnored(context, UNPRIVILEGED_GROUP);
+    return execute(context);
+  };
+}
+
+/** These hints count only in the outermost query block. */
+function hintsOf(statement: Statement): readonly Hint[] {
+  if (statement.kind === 'query') return leadingSelect(statement.body)?.hints ?? [];
+  return 'hints' in statement ? statement.hints : [];
+}
+
+function ignoredHint({ name, argument }: Hint): Ignored | undefined {
+  if (name !== 'SET_VAR') return undefined;
+  const variable = /^\w*/.exec(argument)?.[0].toLowerCase() ?? '';
+  if (isHarmlessVariable(variable)) return undefined;
+  return { what: `SET_VAR(${variable}) hint`, instead: "the session's value applies" };
+}

@@ -1,0 +1,243 @@
+/**
+ * Bulk load of a large file into an empty table. A single transaction would buffer all rows in memory and write them
+ * twice. Instead, the rows are written in many small transactions to a shadow table, whose id no other session can see.
+ * One schema change then swaps the shadow table for the empty one, so the load is still atomic. Meanwhile, writers wait
+ * and readers see an empty table. If the load fails, its data is deleted.
+ */
+
+import type { TableId } from '../../base/index.ts';
+import {
+  callsFunction,
+  hasEntryPerRow,
+  type IndexInfo,
+  identityOf,
+  recordRange,
+  sqlErrors,
+  type TableInfo,
+  tableRange,
+} from '../../engine/index.ts';
+import type { LoadData } from '../../parser/index.ts';
+import type { Transaction } from '../../tikv-lite/index.ts';
+import { loadIndexes } from '../execution/ddl/index-load.ts';
+import { type LoadBatch, LoadPlan } from '../execution/dml/load-rows.ts';
+import type { PlanEnvironment } from '../planning/binder/bind-context.ts';
+import { type BoundInsert, bindLoad, type LoadOptions } from '../planning/binder/bind-insert.ts';
+import { writeBinlogNote } from '../schema/catalog/binlog-records.ts';
+import type { Catalog } from '../schema/catalog/catalog.ts';
+import type { CatalogSnapshot } from '../schema/catalog/catalog-snapshot.ts';
+import { autoIncrementKey, rowIdKey } from '../schema/catalog/meta-keys.ts';
+import { isTemporaryTable } from '../schema/catalog/temporary-ids.ts';
+import { AscendingKeys } from '../schema/table/ascending-keys.ts';
+import { preSplit } from '../schema/table/pre-split.ts';
+import { tableCodec } from '../schema/table/table-codec.ts';
+import { isEmptyRange } from '../schema/table/table-scan.ts';
+import { checksForeignKeys } from '../schema/table/write-session.ts';
+import { inTransaction } from '../statement/in-transaction.ts';
+import type { StatementContext } from '../statement/statement-context.ts';
+
+const TRANSACTION_BYTES = 1 << 28;
+const MAX_COMMITTING = 8;
+
+export interface ShadowTableLoad {
+  readonly catalog: Catalog;
+  readonly environment: PlanEnvironment;
+  readonly context: StatementContext;
+  readonly statement: LoadData;
+  readonly options: LoadOptions;
+}
+
+/** Inserts a batch into the shadow table. Its commit may still be in progress when the promise resolves. */
+export type InsertBatch = (batch: LoadBatch) => Promise<void>;
+
+/** Returns false, without doing anything, if the rows must be loaded the ordinary way. Rethrows errors from `fill`. */
+export async function loadThroughShadowTable(
+  load: ShadowTableLoad,
+  fill: (insert: InsertBatch) => Promise<void>,
+): Promise<boolean> {
+  const { catalog, context, statement, environment, options } = load;
+  const { database, table, initial, sets } = bindLoad(statement, environment, options);
+  if (!canUseShadowTable(environment.catalog, table) || initial.initial.length > 0) return false;
+  if (hasForeignKeys(environment.catalog, database, table) && checksForeignKeys(context)) return false;
+  // This path cannot resume a suspended batch.
+  if (sets.some(({ value }) => value !== undefined && callsFunction(value, ({ waits }) => waits))) return false;
+  context.access.check([...environment.needs]);
+  context.transaction.refuseWhenReadOnly();
+  const timeoutMs = Number(context.variable('lock_wait_timeout').value ?? 31_536_000) * 1000;
+  const checkInterrupted = (): void => context.evaluation.checkInterrupted();
+  return catalog.withTables([table.id], { timeoutMs, checkInterrupted }, async () => {
+    const isCurrent = catalog.snapshot().table(database, table.name) === table;
+    if (!isCurrent || !(await isEmpty(catalog, table))) return false;
+    const id = await catalog.change((schema) => schema.reserveId());
+    const full: TableInfo = {
+      ...table,
+      id: id as TableId,
+      identity: identityOf(table),
+      filledFrom: table.id,
+    };
+    try {
+      await catalog.hiddenTables.fill(full, async (publish) => {
+        await takeOverCounter(catalog, table, full);
+        await fillHiddenTable(load, database, full, fill);
+        await replace(load, database, table, full, publish);
+      });
+    } finally {
+      forgetIds(catalog, table);
+    }
+    return true;
+  });
+}
+
+/** Writes the rows and indexes of a table that no other session can see. */
+export async function fillHiddenTable(
+  load: ShadowTableLoad,
+  database: string,
+  table: TableInfo,
+  fill: (insert: InsertBatch) => Promise<void>,
+): Promise<void> {
+  const { catalog, context } = load;
+  await preSplit(catalog, context, table);
+  // Scanning the new range lets the store learn that it is empty.
+  await isEmpty(catalog, table);
+  const later = table.indexes.filter(mayComeLater);
+  const indexes = table.indexes.filter((index) => !later.includes(index));
+  await fillAndSettle(new NewTable(load, database, { ...table, indexes }), fill);
+  await loadIndexes({ storage: catalog.storage, evaluation: context.evaluation }, table, later);
+}
+
+/**
+ * Returns whether the index can be built after the load. Inserting its entries in file order would cause random writes
+ * and repeated compaction. Unique indexes are needed from the start, because they decide which rows are accepted.
+ */
+function mayComeLater(index: IndexInfo): boolean {
+  return !index.unique && hasEntryPerRow(index);
+}
+
+async function fillAndSettle(table: NewTable, fill: (insert: InsertBatch) => Promise<void>): Promise<void> {
+  try {
+    await fill((batch) => table.insert(batch));
+  } finally {
+    await table.settle();
+  }
+}
+
+/** Returns whether a shadow table can be used. Triggers rule it out, because they can access anything. */
+function canUseShadowTable(schema: CatalogSnapshot, table: TableInfo): boolean {
+  if (isTemporaryTable(table) || table.partitioning !== undefined || table.job !== undefined) return false;
+  return schema.triggersOf(table).length === 0;
+}
+
+/** Foreign keys refer to tables by name, so their checks and actions would not see the shadow table. */
+function hasForeignKeys(schema: CatalogSnapshot, database: string, table: TableInfo): boolean {
+  return table.foreignKeys.length > 0 || schema.referencing(database, table.name).length > 0;
+}
+
+async function isEmpty({ storage }: Catalog, table: TableInfo): Promise<boolean> {
+  return isEmptyRange(storage.snapshot(await storage.currentTs()), recordRange(table.id));
+}
+
+async function takeOverCounter({ ids }: Catalog, from: TableInfo, to: TableInfo): Promise<void> {
+  const next = await ids.peek(autoIncrementKey(from.databaseId, from.id));
+  if (next > 1n) await ids.rebase(autoIncrementKey(to.databaseId, to.id), next - 1n);
+}
+
+function forgetIds({ ids }: Catalog, table: TableInfo): void {
+  ids.forget(autoIncrementKey(table.databaseId, table.id));
+  ids.forget(rowIdKey(table.databaseId, table.id));
+}
+
+async function replace(
+  { catalog, context }: ShadowTableLoad,
+  database: string,
+  empty: TableInfo,
+  full: TableInfo,
+  publish: (transaction: Transaction) => Promise<void>,
+): Promise<void> {
+  await catalog.change(async (schema) => {
+    const info = schema.databases().get(database)?.info;
+    if (info === undefined || schema.table(database, empty.name)?.id !== empty.id) {
+      throw sqlErrors.noSuchTable(database, empty.name);
+    }
+    await publish(schema.transaction);
+    schema.dropTable(info, empty);
+    schema.putTable(info, full);
+    schema.transaction.delete(autoIncrementKey(empty.databaseId, empty.id));
+    schema.transaction.delete(rowIdKey(empty.databaseId, empty.id));
+    schema.discard(tableRange(empty.id));
+    // This transaction makes the rows visible to others, including the binlog.
+    const notes = context.changeNotes;
+    const { transaction } = schema;
+    if (notes?.transaction !== undefined) writeBinlogNote(transaction, 0, notes.transaction);
+    const order = transaction.beginStatement();
+    if (notes?.statement !== undefined) writeBinlogNote(transaction, order, notes.statement);
+    const settings = notes?.session?.noted(false)?.settings;
+    if (settings !== undefined) writeBinlogNote(transaction, order, { kind: 'begin', settings });
+  });
+}
+
+/**
+ * Inserts batches into the shadow table, each in its own transaction. Commits are pipelined: the next batch is built
+ * while earlier ones commit, and sees their rows as its own. With REPLACE, batches run one at a time.
+ */
+class NewTable {
+  readonly #load: ShadowTableLoad;
+  readonly #bound: BoundInsert;
+  readonly #plan: LoadPlan;
+  readonly #committing = new Map<Transaction, Promise<void>>();
+  #failure: { readonly error: unknown } | undefined;
+
+  constructor(load: ShadowTableLoad, database: string, table: TableInfo) {
+    const { catalog, environment, statement, options } = load;
+    const schema = environment.catalog.withTable(database, table);
+    this.#load = load;
+    this.#bound = bindLoad(statement, { ...environment, catalog: schema }, options);
+    const rising = tableCodec(table).hasUniqueIndex ? undefined : new AscendingKeys();
+    this.#plan = new LoadPlan(this.#bound, catalog, rising);
+  }
+
+  async insert(batch: LoadBatch): Promise<void> {
+    const { catalog, context } = this.#load;
+    context.evaluation.checkInterrupted();
+    const { replace } = this.#bound;
+    await this.#leaveAtMost(replace ? 0 : MAX_COMMITTING);
+    // Collect the committing transactions before taking the timestamp, so that none is missed by both.
+    const behind = [...this.#committing.keys()];
+    const ts = await catalog.storage.currentTs();
+    const transaction = catalog.storage.begin(ts, {
+      mode: 'optimistic',
+      maxMemoryBytes: TRANSACTION_BYTES,
+      writesNewKeys: !replace,
+      behind,
+    });
+    try {
+      await this.#plan.execute(inTransaction(context, transaction, ts, { changeNotes: undefined }), batch);
+    } catch (error) {
+      await transaction.rollback();
+      throw error;
+    }
+    this.#commit(transaction);
+  }
+
+  #commit(transaction: Transaction): void {
+    const committed = Promise.resolve(transaction.commit()).then(
+      () => undefined,
+      (error: unknown) => {
+        this.#failure ??= { error };
+      },
+    );
+    this.#committing.set(
+      transaction,
+      committed.then(() => void this.#committing.delete(transaction)),
+    );
+  }
+
+  /** Waits until at most `count` commits are in flight, oldest first. Throws if one has failed. */
+  async #leaveAtMost(count: number): Promise<void> {
+    while (this.#committing.size > count) await this.#committing.values().next().value;
+    if (this.#failure !== undefined) throw this.#failure.error;
+  }
+
+  /** Waits until every batch has committed or failed. */
+  async settle(): Promise<void> {
+    await this.#leaveAtMost(0);
+  }
+}

@@ -1,0 +1,576 @@
+/**
+ * The session's entry point to the planner, the executor and DDL. It turns a parsed statement into an executable plan.
+ * Commands such as SET, SHOW, transaction control and account statements have no plan.
+ */
+
+import { defined, runToCompletion, type Steps, type TableId, type Ts } from '../../base/index.ts';
+import {
+  type FieldType,
+  generatesIds,
+  SqlError,
+  sqlErrors,
+  type TableInfo,
+  type TimeZone,
+} from '../../engine/index.ts';
+import type { FlashbackToTimestamp } from '../../parser/index.ts';
+import {
+  bindingText,
+  type CreateTable,
+  type LoadData,
+  type QueryExpression,
+  type Statement,
+} from '../../parser/index.ts';
+import type { ColumnarRouter } from '../columnar/columnar-router.ts';
+import { chooseEngine, requireColumns, rowsOf, wantsColumns } from '../columnar/engine-choice.ts';
+import { MANY_ROWS } from '../columnar/limits.ts';
+import { showCreateView, showPlacedDatabase, showPlacedTable } from '../execution/ddl/show-create.ts';
+import { isViewValid } from '../execution/ddl/view-references.ts';
+import { explainedText } from '../execution/ddl/view-text.ts';
+import { bindDelete, DeletePlan } from '../execution/dml/delete.ts';
+import { GuardedWrite } from '../execution/dml/guarded-write.ts';
+import { InsertPlan } from '../execution/dml/insert.ts';
+import { type LoadBatch, LoadPlan } from '../execution/dml/load-rows.ts';
+import { ReplayPlan, type ReplaySettings } from '../execution/dml/replay-plan.ts';
+import { RewindPlan } from '../execution/dml/rewind-plan.ts';
+import { rewindTargets } from '../execution/dml/rewind-target.ts';
+import { bindUpdate, UpdatePlan } from '../execution/dml/update.ts';
+import { pointSelect } from '../execution/executor/point-select.ts';
+import { SelectPlan } from '../execution/executor/select-plan.ts';
+import { explainPlan } from '../execution/explain/explain.ts';
+import type { BindContext, PlanEnvironment } from '../planning/binder/bind-context.ts';
+import { bindInsert, bindLoad, type LoadOptions } from '../planning/binder/bind-insert.ts';
+import { lockedTables } from '../planning/binder/prelocked-tables.ts';
+import {
+  type PreparedPlan,
+  type PreparedQuery,
+  prepareInSteps,
+  prepareQuery,
+} from '../planning/binder/prepare-query.ts';
+import { originOf } from '../planning/binder/result-columns.ts';
+import { rowBinder } from '../planning/binder/table-expression.ts';
+import { readEngines } from '../planning/plan/read-engines.ts';
+import type { Catalog } from '../schema/catalog/catalog.ts';
+import type { CatalogSnapshot } from '../schema/catalog/catalog-snapshot.ts';
+import { refuseMerged } from '../schema/catalog/merged-tables.ts';
+import { autoIncrementKey } from '../schema/catalog/meta-keys.ts';
+import { isTemporaryTable } from '../schema/catalog/temporary-ids.ts';
+import { TransactionSchema } from '../schema/catalog/transaction-schema.ts';
+import { missingTable, virtualSchemaInfo } from '../schema/catalog/virtual-schema.ts';
+import { requiredPrivileges } from '../schema/privilege/required-privileges.ts';
+import { DefaultEstimates } from '../schema/statistics/default-estimates.ts';
+import type { StatementValues } from '../schema/statistics/plan-values.ts';
+import type { StatisticsManager } from '../schema/statistics/statistics-manager.ts';
+import type { TableEstimates } from '../schema/statistics/table-estimates.ts';
+import { RowChangers, type WrittenTable } from '../schema/table/row-changer.ts';
+import { tableInZone } from '../schema/table/zoned-default.ts';
+import type { TemporaryTables } from '../schema/temporary/temporary-tables.ts';
+import { boundStatement, isBindable } from '../session/plan-bindings/bound-statement.ts';
+import type { PlanRequest } from '../session/plan-cache/plan-settings.ts';
+import type {
+  CreateText,
+  HiddenTable,
+  OlderTransaction,
+  StatementPlanner,
+} from '../session/state/statement-planner.ts';
+import type { ReplayedRows } from '../statement/event-decoder.ts';
+import type { Need } from '../statement/required-privileges.ts';
+import type { ResultColumn } from '../statement/result.ts';
+import type { ExecutablePlan, StatementContext, StatementOutcome } from '../statement/statement-context.ts';
+import { isSchemaChange, traitsOf } from '../statement/traits.ts';
+import { dispatchDdl } from './ddl-dispatch.ts';
+import { reportIgnoredHints } from './ignored-hints.ts';
+import { fillHiddenTable, type InsertBatch, loadThroughShadowTable } from './shadow-table-load.ts';
+
+/** Makes the plan report when parameter values or new statistics call for replanning. */
+function renewed(plan: ExecutablePlan, values: StatementValues): ExecutablePlan {
+  plan.fits = (parameters) => values.fits(parameters);
+  plan.isOutdated = () => values.isOutdated();
+  return plan;
+}
+
+/** Returns the query by which UPDATE or DELETE finds its rows, for EXPLAIN. */
+function sourceOfWrite(statement: Statement, environment: PlanEnvironment): PreparedPlan | undefined {
+  if (statement.kind === 'update') return runToCompletion(bindUpdate(statement, environment)).plan;
+  if (statement.kind === 'insert') return runToCompletion(bindInsert(statement, environment)).source;
+  return statement.kind === 'delete' ? runToCompletion(bindDelete(statement, environment)).plan : undefined;
+}
+
+export class SqlPlanner implements StatementPlanner {
+  readonly catalog: Catalog;
+  readonly statistics: StatisticsManager;
+  /** Undefined if columnar replicas are disabled. */
+  readonly #columnar: ColumnarRouter | undefined;
+  /** The temporary tables of the one session that uses this planner. */
+  readonly #temporary: TemporaryTables | undefined;
+  /** An earlier schema that stands for the latest one. */
+  #fixed: CatalogSnapshot | undefined;
+
+  constructor(catalog: Catalog, statistics: StatisticsManager, columnar?: ColumnarRouter, temporary?: TemporaryTables) {
+    this.catalog = catalog;
+    this.statistics = statistics;
+    this.#columnar = columnar;
+    this.#temporary = temporary;
+  }
+
+  withTemporary(tables: TemporaryTables): SqlPlanner {
+    return new SqlPlanner(this.catalog, this.statistics, this.#columnar, tables);
+  }
+
+  withSchema(schema: CatalogSnapshot): SqlPlanner {
+    const planner = new SqlPlanner(this.catalog, this.statistics, this.#columnar, this.#temporary);
+    planner.#fixed = schema;
+    return planner;
+  }
+
+  #stored(): CatalogSnapshot {
+    return this.#fixed ?? this.catalog.snapshot();
+  }
+
+  get locks(): Catalog {
+    return this.catalog;
+  }
+
+  schema(): CatalogSnapshot {
+    const stored = this.#stored();
+    return this.#temporary?.over(stored) ?? stored;
+  }
+
+  followSchema(ts: Ts): Promise<CatalogSnapshot> | undefined {
+    const { catalog } = this;
+    if (!catalog.isShared) return undefined;
+    return catalog.reload().then((newest) => (newest.since <= ts ? newest : catalog.snapshotAt(ts)));
+  }
+
+  /** Returns the catalog that holds a table's ids and statistics. */
+  #catalogOf(table: TableInfo): Catalog {
+    return this.#temporary !== undefined && isTemporaryTable(table) ? this.#temporary.catalog : this.catalog;
+  }
+
+  #figures(table: TableInfo, values: StatementValues): TableEstimates {
+    const home = this.#catalogOf(table);
+    if (home !== this.catalog) return new DefaultEstimates(home.statistics.rows(table.id) ?? 0);
+    const figures = this.statistics.figures(table, values);
+    values.uses(table);
+    return figures;
+  }
+
+  hasDatabase(name: string): boolean {
+    return this.#stored().hasDatabase(name);
+  }
+
+  storedTable(database: string, name: string): TableInfo {
+    const snapshot = this.schema();
+    if (!snapshot.hasDatabase(database)) throw sqlErrors.badDb(database);
+    const table = snapshot.table(database, name);
+    if (table === undefined) throw sqlErrors.noSuchTable(database, name);
+    if (table.view !== undefined) throw sqlErrors.wrongObject(database, name, 'BASE TABLE');
+    return table;
+  }
+
+  #environment(
+    request: PlanRequest,
+    catalog: CatalogSnapshot,
+    values = this.statistics.valuesOf(request),
+  ): PlanEnvironment {
+    // The plan may be cached, so it must not retain the first execution's parameter values.
+    const { parameterValues: _, ...kept } = request;
+    return {
+      ...kept,
+      catalog,
+      present: this.#fixed !== undefined || 'past' in request ? this.catalog.snapshot() : undefined,
+      pushDown: this.#wantsPushDown(request) ? this.catalog.storage.coprocessor : undefined,
+      figures: (table) => this.#figures(table, values),
+    };
+  }
+
+  environmentOf(request: PlanRequest): PlanEnvironment {
+    return this.#environment(request, this.schema());
+  }
+
+  /** `readsSnapshot` is for the statements that InnoDB lets read without locks under READ COMMITTED. */
+  #guard(
+    context: BindContext,
+    plan: Pick<ExecutablePlan, 'execute' | 'readsWholeTable'>,
+    targets: readonly WrittenTable[],
+    readsSnapshot = false,
+  ): ExecutablePlan {
+    return new GuardedWrite({
+      locksReads: readsSnapshot ? 'above-read-committed' : 'always',
+      catalog: this.catalog,
+      newest: () => this.schema(),
+      snapshot: context.environment.catalog,
+      targets,
+      cacheable: context.cacheable,
+      fixedSlots: [...context.fixedSlots],
+      needs: context.environment.needs,
+      namedTables: context.namedTables,
+      lockingReads: context.lockingReads,
+      plan,
+    });
+  }
+
+  needsOf(statement: Statement, database: string | null, catalog = this.schema()): readonly Need[] {
+    return requiredPrivileges(statement, database, catalog);
+  }
+
+  /** Throws error 1235 for a command, which has no plan. `source` is the UTF-8 text that spans refer to. */
+  *planInSteps(
+    statement: Statement,
+    source: Uint8Array,
+    request: PlanRequest,
+    catalog = this.schema(),
+  ): Steps<ExecutablePlan> {
+    const plan =
+      (yield* this.#tryBinding(statement, source, request, catalog)) ??
+      (yield* this.#tryPlan(statement, source, request, catalog));
+    if (plan === undefined) throw sqlErrors.notSupportedYet(statement.kind.toUpperCase());
+    return plan;
+  }
+
+  /**
+   * Plans the statement with the hints of its binding. Returns undefined if it has none, or if planning fails, for
+   * example because a hinted index was dropped. The caller then plans the statement as it was written.
+   */
+  *#tryBinding(
+    statement: Statement,
+    source: Uint8Array,
+    request: PlanRequest,
+    catalog: CatalogSnapshot,
+  ): Steps<ExecutablePlan | undefined> {
+    if (request.findBinding === undefined) return undefined;
+    const isExplain = statement.kind === 'explain' && statement.target.kind === 'statement';
+    const target = isExplain ? statement.target.statement : statement;
+    if (!isBindable(target)) return undefined;
+    const binding = request.findBinding(bindingText(source.subarray(target.start, target.end), request.sqlMode));
+    if (binding === undefined) return undefined;
+    const needsBefore = request.needs.length;
+    try {
+      const bound = boundStatement(target, binding);
+      if (bound === undefined) return undefined;
+      const hinted: Statement = isExplain ? { ...statement, target: { kind: 'statement', statement: bound } } : bound;
+      const plan = yield* this.#tryPlan(hinted, source, request, catalog);
+      if (plan !== undefined) plan.isFromBinding = true;
+      return plan;
+    } catch (error) {
+      if (!(error instanceof SqlError)) throw error;
+      request.needs.length = needsBefore;
+      return undefined;
+    }
+  }
+
+  *#tryPlan(
+    statement: Statement,
+    source: Uint8Array,
+    request: PlanRequest,
+    catalog: CatalogSnapshot,
+  ): Steps<ExecutablePlan | undefined> {
+    const values = this.statistics.valuesOf(request);
+    try {
+      const plan = yield* this.#planWith(values, statement, source, request, catalog);
+      if (plan !== undefined) reportIgnoredHints(statement, plan);
+      if (plan !== undefined && statement.kind !== 'explain' && !isSchemaChange(statement) && catalog.hasPrograms)
+        plan.lockedTables = lockedTables(statement, request.currentDatabase, catalog);
+      return plan;
+    } finally {
+      values.forget();
+    }
+  }
+
+  *#planWith(
+    values: StatementValues,
+    statement: Statement,
+    source: Uint8Array,
+    request: PlanRequest,
+    catalog: CatalogSnapshot,
+  ): Steps<ExecutablePlan | undefined> {
+    const mayReadPast = statement.kind === 'query' || statement.kind === 'explain';
+    const environment: PlanEnvironment = { ...this.#environment(request, catalog, values), mayReadPast };
+    if (statement.kind !== 'explain') {
+      request.needs.push(...this.needsOf(statement, request.currentDatabase, catalog));
+    }
+    switch (statement.kind) {
+      case 'query': {
+        const epoch = this.#columnar?.epoch;
+        const prepared = yield* this.#prepare(statement, environment, request);
+        const isPoint = prepared.context.warnings.length === 0;
+        const plan =
+          (isPoint ? pointSelect(prepared) : undefined) ??
+          renewed(new SelectPlan(prepared).guardedBy(this.catalog.metadataLocks), values);
+        return this.#mayReadColumns(prepared) ? this.#renewedWithCopies(plan, epoch) : plan;
+      }
+      case 'insert': {
+        const bound = yield* bindInsert(statement, environment);
+        return this.#guard(
+          bound.context,
+          yield* InsertPlan.of(bound, this.#catalogOf(bound.table)),
+          [bound],
+          bound.source !== undefined,
+        );
+      }
+      case 'update': {
+        const bound = yield* bindUpdate(statement, environment);
+        const plan = new UpdatePlan(bound, (table) => this.#catalogOf(table));
+        const isSingle = statement.tables.length === 1 && statement.tables[0]?.kind === 'table';
+        return renewed(this.#guard(bound.context, plan, bound.targets, isSingle), values);
+      }
+      case 'delete': {
+        const bound = yield* bindDelete(statement, environment);
+        const plan = new DeletePlan(bound, (table) => this.#catalogOf(table));
+        return renewed(this.#guard(bound.context, plan, bound.targets), values);
+      }
+      case 'flashback-to-timestamp':
+        return this.#planRewind(statement, environment);
+      case 'explain': {
+        if (statement.target.kind !== 'statement') return undefined;
+        const explained = statement.target.statement;
+        return explainPlan(statement, yield* this.#tryPlan(explained, source, request, catalog), {
+          source: sourceOfWrite(explained, { ...environment, needs: [] }),
+          sessionFormat: String(environment.variable('session', 'explain_format').value),
+          queryText: () => (explained.kind === 'query' ? explainedText(explained, environment) : undefined),
+        });
+      }
+      default:
+        if (!isSchemaChange(statement)) return undefined;
+        return {
+          columns: [],
+          cacheable: false,
+          fixedSlots: [],
+          isWrite: false,
+          writesOwnOnly: !traitsOf(statement).commitsImplicitly,
+          needs: request.needs,
+          execute: (context: StatementContext): Promise<StatementOutcome> =>
+            dispatchDdl(statement, {
+              catalog: this.catalog,
+              temporary: this.#temporary,
+              openTemporary: () => request.temporaryTables(),
+              definition: {
+                environment: { ...environment, needs: [] },
+                statement: context,
+                source,
+                statistics: this.statistics,
+              },
+            }),
+        };
+    }
+  }
+
+  /** Plans a query on the row store or on columnar replicas. Throws error 1815. */
+  *#prepare(query: QueryExpression, environment: PlanEnvironment, request: PlanRequest): Steps<PreparedQuery> {
+    const engines = readEngines(request.variable('session', 'tidb_isolation_read_engines').value);
+    const copies = this.#columnar;
+    const hasColumns = (table: TableInfo): boolean => engines.columns && copies?.isReady(table.id) === true;
+    const available = { isReady: (tableId: number) => copies?.isReady(tableId) === true };
+    const overColumns = { ...environment, pushDown: undefined, hasColumns, isColumnar: hasColumns };
+    if (engines.columns && !engines.rows) {
+      const plan = yield* prepareInSteps(query, { ...overColumns, readsOnlyColumns: true });
+      requireColumns(plan, available);
+      return plan;
+    }
+    const needs = [...environment.needs];
+    const plan = yield* prepareInSteps(query, { ...environment, hasColumns });
+    if (!engines.columns) return plan;
+    return chooseEngine({
+      plan,
+      copies: available,
+      tableRows: (tableId) => this.catalog.statistics.rows(tableId) ?? 0,
+      overColumns: () => prepareQuery(query, { ...overColumns, needs }),
+    });
+  }
+
+  /** Returns whether the choice of engine could change when replicas are added or dropped. */
+  #mayReadColumns(prepared: PreparedQuery): boolean {
+    if (wantsColumns(prepared)) return true;
+    const rows = (tableId: number): number => this.catalog.statistics.rows(tableId) ?? 0;
+    return this.#columnar?.isWatching === true && rowsOf(prepared, rows) >= MANY_ROWS;
+  }
+
+  /** Makes the plan outdated when the set of replicas changes. `epoch` is its version at the start of planning. */
+  #renewedWithCopies(plan: ExecutablePlan, epoch: number | undefined): ExecutablePlan {
+    const copies = this.#columnar;
+    const { fits, isOutdated } = plan;
+    plan.fits = (parameters) => copies?.epoch === epoch && fits?.(parameters) !== false;
+    plan.isOutdated = () => copies?.epoch !== epoch || isOutdated?.() === true;
+    return plan;
+  }
+
+  planLoad(statement: LoadData, request: PlanRequest, ignore: boolean, batch: LoadBatch): ExecutablePlan {
+    const environment = this.#environment(request, this.schema());
+    request.needs.push(...this.needsOf(statement, request.currentDatabase));
+    const bound = bindLoad(statement, environment, { fieldType: batch.fieldType, ignore });
+    const plan = new LoadPlan(bound, this.#catalogOf(bound.table));
+    return this.#guard(bound.context, { execute: (context) => plan.execute(context, batch) }, [bound]);
+  }
+
+  loadThroughShadowTable(
+    statement: LoadData,
+    request: PlanRequest,
+    context: StatementContext,
+    options: LoadOptions,
+    fill: (insert: InsertBatch) => Promise<void>,
+  ): Promise<boolean> {
+    const { catalog } = this;
+    const environment = this.#environment(request, this.schema());
+    return loadThroughShadowTable({ catalog, environment, context, statement, options }, fill);
+  }
+
+  async loadIntoNewTable(
+    definition: CreateTable,
+    source: Uint8Array,
+    request: PlanRequest,
+    context: StatementContext,
+    load: (table: HiddenTable) => Promise<void>,
+  ): Promise<void> {
+    const { catalog, statistics } = this;
+    const environment = this.#environment(request, catalog.snapshot());
+    const loadRows = (database: string, info: TableInfo): Promise<void> =>
+      load({
+        info,
+        load: (statement, options, fill) =>
+          fillHiddenTable({ catalog, environment, context, statement, options }, database, info, fill),
+      });
+    await dispatchDdl(definition, {
+      catalog,
+      temporary: this.#temporary,
+      openTemporary: () => request.temporaryTables(),
+      definition: { environment, statement: context, source, statistics, loadRows },
+    });
+  }
+
+  /** Throws 1146 and 1347. */
+  planReplay(request: PlanRequest, events: readonly ReplayedRows[], settings: ReplaySettings): ExecutablePlan {
+    const environment = this.#environment(request, this.schema());
+    const { catalog } = this;
+    const changers = new RowChangers(environment.catalog, () => catalog, rowBinder(environment), false);
+    const targets = events.map((event): readonly [ReplayedRows, WrittenTable] => {
+      const { database } = event;
+      const table = environment.catalog.table(database, event.table);
+      if (table === undefined) throw sqlErrors.noSuchTable(database, event.table);
+      if (table.view !== undefined) throw sqlErrors.wrongObject(database, event.table, 'BASE TABLE');
+      return [event, { database, table }];
+    });
+    return new GuardedWrite({
+      catalog,
+      newest: () => this.schema(),
+      snapshot: environment.catalog,
+      targets: targets.map(([, target]) => target),
+      cacheable: false,
+      fixedSlots: [],
+      needs: environment.needs,
+      namedTables: new Set(targets.map(([, { table }]) => table.id)),
+      plan: new ReplayPlan(targets, changers, catalog, settings),
+    });
+  }
+
+  #planRewind({ tables }: FlashbackToTimestamp, environment: PlanEnvironment): ExecutablePlan {
+    const past = defined(environment.past, 'the session supplies the schema at the time that a write names');
+    const { catalog } = this;
+    const targets = rewindTargets(tables, environment, past);
+    const changers = new RowChangers(environment.catalog, () => catalog, rowBinder(environment), false);
+    return new GuardedWrite({
+      catalog,
+      newest: () => this.schema(),
+      snapshot: environment.catalog,
+      targets,
+      cacheable: false,
+      fixedSlots: [],
+      needs: environment.needs,
+      namedTables: new Set(targets.map(({ table }) => table.id)),
+      plan: new RewindPlan(targets, past.reader, changers, catalog),
+    });
+  }
+
+  /** By default, computation is pushed down if the storage is remote. */
+  #wantsPushDown(request: PlanRequest): boolean {
+    const wanted = request.variable('session', 'shoal_coprocessor').value;
+    return wanted === 'ON' || (wanted !== 'OFF' && this.catalog.storage.pushesDown === true);
+  }
+
+  /** Throws error 1235 for a command, which has no plan. */
+  plan(statement: Statement, source: Uint8Array, request: PlanRequest): ExecutablePlan {
+    return runToCompletion(this.planInSteps(statement, source, request));
+  }
+
+  /** Throws error 1235. */
+  planAt(statement: Statement, source: Uint8Array, request: PlanRequest, schema: CatalogSnapshot): ExecutablePlan {
+    return runToCompletion(this.withSchema(schema).planInSteps(statement, source, request, schema));
+  }
+
+  planBehind(
+    statement: Statement,
+    source: Uint8Array,
+    request: PlanRequest,
+    { pinned, hasRead, owner }: OlderTransaction,
+  ): ExecutablePlan {
+    const newest = this.catalog.snapshot();
+    const over = (schema: CatalogSnapshot): CatalogSnapshot => this.#temporary?.over(schema) ?? schema;
+    const hasWritten = (tableId: number): boolean => this.catalog.metadataLocks.holds(owner, tableId);
+    const schema = new TransactionSchema(newest, { pinned, hasRead, hasWritten });
+    return runToCompletion(this.planInSteps(statement, source, request, over(schema)));
+  }
+
+  transactionJoined(transaction: object, joined: object): void {
+    this.catalog.metadataLocks.passOn(transaction, joined);
+  }
+
+  transactionEnded(transaction: object): void {
+    this.catalog.metadataLocks.release(transaction);
+  }
+
+  /** Throws 1146. */
+  async showCreateTable(
+    database: string,
+    name: string,
+    currentDatabase: string | null,
+    zone: TimeZone,
+  ): Promise<CreateText> {
+    const table = this.schema().table(database, name);
+    if (table === undefined) {
+      // Tables of the `mysql` schema are not shown, because loading a dump with them would destroy the target server's
+      // accounts.
+      const isShown = database.toLowerCase() === 'performance_schema';
+      const kept = isShown ? this.schema().virtualTable(database, name) : undefined;
+      if (kept !== undefined)
+        return { kind: 'table', text: showPlacedTable(database, { ...kept.info, id: 1 as TableId }, 1n) };
+      if (!this.hasDatabase(database)) throw sqlErrors.badDb(database);
+      throw sqlErrors.noSuchTable(database, name);
+    }
+    refuseMerged(table);
+    const { view } = table;
+    if (view !== undefined) {
+      const { characterSetClient = 'utf8mb4', collationConnection = 'utf8mb4_0900_ai_ci' } = view;
+      const text = showCreateView(table.name, view, database === currentDatabase ? undefined : database);
+      return { kind: 'view', text, characterSetClient, collationConnection };
+    }
+    if (!table.columns.some(generatesIds)) {
+      return { kind: 'table', text: showPlacedTable(database, tableInZone(table, zone), 1n) };
+    }
+    const nextId = this.#catalogOf(table).ids.peek(autoIncrementKey(table.databaseId, table.id));
+    return { kind: 'table', text: showPlacedTable(database, tableInZone(table, zone), await nextId) };
+  }
+
+  /** Throws 1049. */
+  showCreateDatabase(name: string, ifNotExists: boolean): string {
+    const snapshot = this.#stored();
+    const computed = snapshot.virtualSchema(name);
+    const info = snapshot.database(name)?.info ?? (computed && virtualSchemaInfo(computed));
+    if (info === undefined) throw sqlErrors.badDb(name);
+    return showPlacedDatabase(info, ifNotExists);
+  }
+
+  /** Columns of a stored or virtual table, for COM_FIELD_LIST. Throws 1146. */
+  fieldList(database: string | null, name: string): readonly ResultColumn[] {
+    if (database === null) throw sqlErrors.noDb();
+    const snapshot = this.schema();
+    const table: TableInfo | undefined = snapshot.table(database, name) ?? snapshot.virtualTable(database, name)?.info;
+    if (table === undefined) throw missingTable(database, name);
+    const find = (schema: string, other: string): TableInfo | undefined =>
+      snapshot.table(schema, other) ?? snapshot.virtualTable(schema, other)?.info;
+    if (table.view !== undefined && !isViewValid(table, database, find)) throw sqlErrors.viewInvalid(database, name);
+    const named = table.columns.filter((column) => column.isIndexExpression !== true);
+    return named.map((column) => {
+      const { flags } = originOf(database, table, column);
+      const type: FieldType = column.type;
+      return { database, table: name, originalTable: name, name: column.name, originalName: column.name, type, flags };
+    });
+  }
+}

@@ -1,0 +1,430 @@
+/**
+ * Applies the actions of ALTER TABLE to a draft of the table definition. No data is touched. MySQL treats all actions
+ * as one change: a name of an existing column or index refers to the old table, while the definition of a new one
+ * refers to the new table. Actions are therefore applied in this order: drops, modifications, new columns, and then new
+ * indexes and constraints.
+ */
+
+import {
+  type Collation,
+  type ColumnInfo,
+  defaultCollation,
+  type FieldType,
+  fieldTypes,
+  findCharset,
+  findCollation,
+  type IndexInfo,
+  sqlErrors,
+} from '../../../engine/index.ts';
+import type * as ddl from '../../../parser/index.ts';
+import { checkedCollation } from '../../planning/binder/column-type.ts';
+import { checkReplicaCount, withColumnarReplicas } from '../../schema/catalog/columnar-replicas.ts';
+import { type BuiltColumn, buildColumn, checkName, defaultValue, takesNoConstant } from './column-definition.ts';
+import { checkNoDependents, columnsOfText } from './column-dependents.ts';
+import { byName, ConstraintNames } from './constraint-names.ts';
+import { charsetCollation, columnCollation, type DdlContext } from './ddl-context.ts';
+import {
+  buildForeignKey,
+  type ForeignKeyRequest,
+  foreignKeyRequest,
+  impliedIndex,
+  withoutRedundant,
+} from './foreign-key.ts';
+import { expressionColumn, refreshedExpression } from './functional-index.ts';
+import { buildIndex, checkKeyColumn, type IndexedTable, type IndexRequest } from './index-definition.ts';
+import { optionsPlaced, partitionPlaced } from './placement-options.ts';
+import { sameStoredFormat } from './stored-form.ts';
+import { asKeyColumn, buildCheck, type CheckRequest, columnChecks, ownPart } from './table-definition.ts';
+import type { DraftIndex, TableDraft } from './table-draft.ts';
+import { readOptions } from './table-options.ts';
+
+export interface AlterEnvironment {
+  readonly context: DdlContext;
+  readonly database: string;
+}
+
+type ActionOf<K extends ddl.AlterTableAction['kind']> = Extract<ddl.AlterTableAction, { kind: K }>;
+
+function tableCollation(draft: TableDraft): Collation {
+  return findCollation(draft.table.collation) ?? defaultCollation;
+}
+
+export function applyActions(
+  environment: AlterEnvironment,
+  draft: TableDraft,
+  actions: readonly ddl.AlterTableAction[],
+): void {
+  const { context } = environment;
+  for (const action of actions) applyOption(context, draft, action);
+  for (const action of actions) dropConstraints(draft, action);
+  draft.dropUnusedExpressions();
+  for (const action of actions) if (action.kind === 'drop-column') dropColumn(draft, action);
+  const built = new Map<ddl.AlterTableAction, BuiltColumn>();
+  for (const action of actions) {
+    const column = changeColumn(context, draft, action);
+    if (column !== undefined) built.set(action, column);
+  }
+  draft.followNames(environment.database);
+  for (const action of actions) {
+    if (action.kind === 'add-column') {
+      const column = addColumn(context, draft, action);
+      if (column !== undefined) built.set(action, column);
+    } else if ((action.kind === 'modify-column' || action.kind === 'change-column') && built.has(action)) {
+      draft.move(action.column.name.name, action.position);
+    }
+  }
+  checkDependents(draft);
+  draft.settleIndexParts();
+  draft.columns = draft.columns.map((column) =>
+    column.isIndexExpression === true ? refreshedExpression(context, column, draft.columns) : column,
+  );
+  changeIndexes(draft, actions);
+  for (const action of actions) setEnforcement(draft, action);
+  addKeys(environment, draft, actions, built);
+}
+
+/** Records an action that has no effect because of IF EXISTS or IF NOT EXISTS. */
+function skip(draft: TableDraft, action: ddl.AlterTableAction): undefined {
+  draft.skipped.add(action);
+  return undefined;
+}
+
+/** Applies the actions that affect neither columns nor indexes. */
+function applyOption(context: DdlContext, draft: TableDraft, action: ddl.AlterTableAction): void {
+  switch (action.kind) {
+    case 'convert-charset':
+      convertCharset(context, draft, action);
+      return;
+    case 'options': {
+      const options = readOptions(context, action.options, tableCollation(draft), draft.table.name);
+      const hasComment = action.options.some((option) => option.kind === 'comment');
+      draft.table = {
+        ...draft.table,
+        charset: options.collation.charset,
+        collation: options.collation.name,
+        comment: hasComment ? options.comment : draft.table.comment,
+        autoIncrementStart: options.autoIncrement > 0 ? options.autoIncrement : draft.table.autoIncrementStart,
+        options: optionsPlaced(context, { ...draft.table.options, ...options.others }, action.options),
+      };
+      return;
+    }
+    case 'order-by':
+      for (const { expression } of action.items) {
+        if (expression.kind !== 'column' || draft.find(expression.name.name) !== undefined) continue;
+        throw sqlErrors.badField(expression.name.name, 'order clause');
+      }
+      return;
+    case 'partition-placement':
+      draft.table = { ...draft.table, partitioning: partitionPlaced(context, draft.table, action) };
+      return;
+    case 'set-tiflash-replica':
+      checkReplicaCount(action.count);
+      draft.table = { ...draft.table, options: withColumnarReplicas(draft.table.options, action.count) };
+      return;
+    case 'discard-tablespace':
+    case 'import-tablespace':
+    case 'secondary-load':
+    case 'secondary-unload':
+      throw sqlErrors.notSupportedYet(`ALTER TABLE … ${action.kind.replaceAll('-', ' ').toUpperCase()}`);
+    default:
+      return;
+  }
+}
+
+/* ------------------------------------------------------------------ columns */
+
+function addColumn(context: DdlContext, draft: TableDraft, action: ActionOf<'add-column'>): BuiltColumn | undefined {
+  const name = action.column.name.name;
+  if (draft.find(name) !== undefined) {
+    if (action.ifNotExists) return skip(draft, action);
+    throw sqlErrors.dupFieldName(name);
+  }
+  const place = { id: draft.nextColumnId++, offset: draft.columns.length };
+  const built = buildColumn(context, action.column, { collation: tableCollation(draft) }, place);
+  draft.insert(built.column, action.position);
+  return built;
+}
+
+function dropColumn(draft: TableDraft, action: ActionOf<'drop-column'>): void {
+  const column = draft.findOriginal(action.name.name);
+  if (column === undefined) {
+    if (!action.ifExists) throw sqlErrors.cantDropFieldOrKey(action.name.name);
+    skip(draft, action);
+    return;
+  }
+  for (const key of byName(draft.foreignKeys)) {
+    if (key.columns.some((name) => name.toLowerCase() === column.name.toLowerCase())) {
+      throw sqlErrors.fkColumnCannotDrop(column.name, key.name);
+    }
+  }
+  draft.dropColumn(column);
+}
+
+/** Changes a column's definition but not its position. Returns the new definition for MODIFY and CHANGE. */
+function changeColumn(context: DdlContext, draft: TableDraft, action: ddl.AlterTableAction): BuiltColumn | undefined {
+  switch (action.kind) {
+    case 'modify-column':
+      return defineAnew(context, draft, action.column.name.name, action);
+    case 'change-column':
+      return defineAnew(context, draft, action.from.name, action);
+    case 'rename-column':
+      checkName(action.to.name);
+      draft.replace({ ...draft.original(action.from.name), name: action.to.name });
+      return undefined;
+    case 'set-default': {
+      const column = namedNow(draft, action.column.name);
+      if (column.generated !== undefined) throw sqlErrors.wrongUsage('DEFAULT', 'generated column');
+      if (action.value.kind === 'null' && !action.parenthesised && takesNoConstant(column.type))
+        throw sqlErrors.blobCantHaveDefault(column.name);
+      const value = defaultValue(context, column.name, column.type, action.value, action.parenthesised);
+      draft.replace({ ...column, default: value });
+      return undefined;
+    }
+    case 'drop-default':
+      draft.replace({ ...namedNow(draft, action.column.name), default: { kind: 'none', dropped: true } });
+      return undefined;
+    case 'set-column-visibility':
+      draft.replace({ ...namedNow(draft, action.column.name), invisible: !action.visible });
+      return undefined;
+    default:
+      return undefined;
+  }
+}
+
+/** Looks up a column. One that the same statement renames is not found. */
+function namedNow(draft: TableDraft, name: string): ColumnInfo {
+  const column = draft.original(name);
+  if (column.name.toLowerCase() !== name.toLowerCase()) throw sqlErrors.badField(name, draft.table.name);
+  return column;
+}
+
+function defineAnew(
+  context: DdlContext,
+  draft: TableDraft,
+  from: string,
+  action: ActionOf<'modify-column' | 'change-column'>,
+): BuiltColumn | undefined {
+  if (action.ifExists && draft.findOriginal(from) === undefined) return skip(draft, action);
+  const old = draft.original(from);
+  const place = { id: old.id, offset: old.offset };
+  const built = buildColumn(context, action.column, { collation: tableCollation(draft) }, place);
+  const inPrimary = draft.indexes.some(
+    ({ info, parts }) => info.primary && parts.some((part) => part.columnId === old.id),
+  );
+  const defined = inPrimary ? asKeyColumn(built.column) : built.column;
+  // If the storage format changes, all rows are rewritten with the value, so no origin default is needed.
+  const originDefault = sameStoredFormat(old.type, defined.type) ? old.originDefault : undefined;
+  const column = { ...defined, originDefault };
+  for (const { info, parts } of draft.indexes) {
+    const part = parts.find((candidate) => candidate.columnId === old.id);
+    if (part !== undefined && info.kind === 'btree') checkKeyColumn(column, part.prefixLength >= 0);
+  }
+  draft.replace(column);
+  return { ...built, column };
+}
+
+/**
+ * Verifies that nothing depends on a dropped or renamed column. A CHECK on only a dropped column is dropped with it.
+ */
+function checkDependents(draft: TableDraft): void {
+  const { columns } = draft.before;
+  const remaining = { ...draft.before, checks: draft.checks, columns: columns.filter(({ id }) => draft.has(id)) };
+  for (const column of columns) {
+    const now = draft.columns.find(({ id }) => id === column.id);
+    if (now !== undefined && now.name.toLowerCase() === column.name.toLowerCase()) continue;
+    checkNoDependents(remaining, column, now === undefined);
+    if (now === undefined) {
+      draft.checks = draft.checks.filter(({ text }) => !columnsOfText(text).has(column.name.toLowerCase()));
+    }
+  }
+}
+
+function convertCharset(context: DdlContext, draft: TableDraft, action: ActionOf<'convert-charset'>): void {
+  const collation =
+    action.collation === undefined
+      ? charsetCollation(context, action.charset ?? draft.table.charset)
+      : checkedCollation(action.collation, action.charset);
+  draft.table = { ...draft.table, charset: collation.charset, collation: collation.name };
+  draft.columns = draft.columns.map((column): ColumnInfo => {
+    const { type } = column;
+    if (type.class !== 'string' && type.class !== 'enum' && type.class !== 'set') return column;
+    const charset = findCharset(collation.charset) ?? type.charset;
+    const own = columnCollation(context, collation);
+    const isWider = charset.maxBytes > type.charset.maxBytes;
+    const roomy = isWider ? LARGER_TEXTS[type.name]?.(own) : undefined;
+    const size = roomy === undefined ? {} : { name: roomy.name, length: roomy.length };
+    return { ...column, type: { ...type, ...size, collation: own, charset } };
+  });
+}
+
+/** The next larger TEXT type, used when the new character set needs more bytes per character. */
+const LARGER_TEXTS: Readonly<Record<string, (collation: Collation) => FieldType>> = {
+  tinytext: fieldTypes.text,
+  text: fieldTypes.mediumtext,
+  mediumtext: fieldTypes.longtext,
+};
+
+/* ---- existing indexes and constraints ---- */
+
+function dropConstraints(draft: TableDraft, action: ddl.AlterTableAction): void {
+  switch (action.kind) {
+    case 'drop-index':
+      if (action.ifExists && draft.findIndex(action.name.name) === undefined) skip(draft, action);
+      else dropIndex(draft, action.name.name);
+      return;
+    case 'drop-primary-key':
+      dropIndex(draft, 'PRIMARY');
+      return;
+    case 'drop-foreign-key':
+      if (action.ifExists && !draft.foreignKeys.some(isNamed(action.name.name))) skip(draft, action);
+      else dropForeignKey(draft, action.name.name);
+      return;
+    case 'drop-constraint':
+      if (action.check) dropCheck(draft, action.name.name);
+      else dropConstraint(draft, action.name.name);
+      return;
+    default:
+      return;
+  }
+}
+
+function isNamed(name: string): (item: { readonly name: string }) => boolean {
+  return (item) => item.name.toLowerCase() === name.toLowerCase();
+}
+
+function dropIndex(draft: TableDraft, name: string): void {
+  const index = draft.findIndex(name);
+  if (index === undefined) throw sqlErrors.cantDropFieldOrKey(name);
+  draft.indexes = draft.indexes.filter((other) => other !== index);
+}
+
+function dropForeignKey(draft: TableDraft, name: string): void {
+  const found = draft.foreignKeys.find(isNamed(name));
+  if (found === undefined) throw sqlErrors.cantDropFieldOrKey(name);
+  draft.foreignKeys = draft.foreignKeys.filter((key) => key !== found);
+}
+
+function dropCheck(draft: TableDraft, name: string): void {
+  if (!draft.checks.some(isNamed(name))) throw sqlErrors.checkConstraintNotFound(name);
+  draft.checks = draft.checks.filter((check) => !isNamed(name)(check));
+}
+
+/** Applies DROP CONSTRAINT. The name must identify exactly one constraint. */
+function dropConstraint(draft: TableDraft, name: string): void {
+  const index = draft.findIndex(name);
+  const drops = [
+    ...(index !== undefined && (index.info.unique || index.info.primary) ? [() => dropIndex(draft, name)] : []),
+    ...(draft.foreignKeys.some(isNamed(name)) ? [() => dropForeignKey(draft, name)] : []),
+    ...(draft.checks.some(isNamed(name)) ? [() => dropCheck(draft, name)] : []),
+  ];
+  const [drop] = drops;
+  if (drop === undefined) throw sqlErrors.constraintNotFound(name);
+  if (drops.length > 1) throw sqlErrors.multipleConstraintsWithSameName(name, 'DROP');
+  drop();
+}
+
+/** Renames indexes and changes their visibility. All actions use the old names, so two indexes can swap names. */
+function changeIndexes(draft: TableDraft, actions: readonly ddl.AlterTableAction[]): void {
+  const changes = new Map<DraftIndex, Partial<IndexInfo>>();
+  const change = (name: string, changed: Partial<IndexInfo>): void => {
+    const index = draft.findIndex(name);
+    const before = index && changes.get(index);
+    const isRenamedToo = before !== undefined && (before.name ?? changed.name) !== undefined;
+    if (index === undefined || isRenamedToo) throw sqlErrors.keyDoesNotExist(name, draft.table.name);
+    if (index.info.primary && changed.invisible === true) throw sqlErrors.pkIndexCantBeInvisible();
+    changes.set(index, { ...before, ...changed });
+  };
+  for (const action of actions) {
+    if (action.kind === 'rename-index') change(action.from.name, { name: action.to.name, implied: undefined });
+    else if (action.kind === 'set-index-visibility') change(action.index.name, { invisible: !action.visible });
+  }
+  if (changes.size === 0) return;
+  draft.indexes = draft.indexes.map((index) => ({ ...index, info: { ...index.info, ...changes.get(index) } }));
+  for (const { name } of changes.values()) {
+    if (name !== undefined && draft.indexes.filter(({ info }) => isNamed(name)(info)).length > 1) {
+      throw sqlErrors.dupKeyName(name);
+    }
+  }
+}
+
+function setEnforcement(draft: TableDraft, action: ddl.AlterTableAction): void {
+  if (action.kind !== 'set-constraint-enforcement') return;
+  const { name, enforced } = action;
+  if (!draft.checks.some(isNamed(name.name))) throw sqlErrors.checkConstraintNotFound(name.name);
+  draft.checks = draft.checks.map((check) => (isNamed(name.name)(check) ? { ...check, enforced } : check));
+}
+
+/* ------------------------------------------------------------------ new keys and constraints */
+
+/** Adds the indexes and constraints from column definitions and ADD actions, in statement order. */
+function addKeys(
+  { context, database }: AlterEnvironment,
+  draft: TableDraft,
+  actions: readonly ddl.AlterTableAction[],
+  built: ReadonlyMap<ddl.AlterTableAction, BuiltColumn>,
+): void {
+  const indexes: IndexRequest[] = [];
+  const foreignKeys: ForeignKeyRequest[] = [];
+  const checks: CheckRequest[] = [];
+  for (const action of actions) {
+    const column = built.get(action);
+    if (column !== undefined) {
+      const parts = [ownPart(column.column)];
+      if (column.primaryKey) indexes.push({ type: 'primary', name: undefined, parts, options: undefined });
+      if (column.unique) indexes.push({ type: 'unique', name: undefined, parts, options: undefined });
+      foreignKeys.push(...column.references);
+      indexes.push(...column.references.map(impliedIndex));
+      checks.push(...columnChecks(column));
+    }
+    if (action.kind !== 'add-constraint') continue;
+    const { constraint } = action;
+    if (constraint.kind === 'check') checks.push({ definition: constraint, column: undefined, isAdded: true });
+    else if (constraint.kind === 'foreign-key') {
+      const request = foreignKeyRequest(constraint);
+      foreignKeys.push(request);
+      indexes.push(impliedIndex(request));
+    } else {
+      const name = constraint.name?.name;
+      const isThere = constraint.ifNotExists && name !== undefined && draft.findIndex(name) !== undefined;
+      if (isThere) skip(draft, action);
+      else indexes.push({ ...constraint, name });
+    }
+  }
+  const { name } = draft.table;
+  const checkNames = ConstraintNames.forChecks(name, draft.before.checks);
+  const keyNames = ConstraintNames.forForeignKeys(name, draft.before.foreignKeys);
+  for (const check of checks) draft.checks.push(buildCheck(context, check, draft.numbered(), name, checkNames));
+  for (const key of foreignKeys) draft.foreignKeys.push(buildForeignKey(key, database, keyNames));
+  for (const request of withoutRedundant(indexes)) addIndex(context, draft, request);
+  draft.dropRedundantIndexes();
+}
+
+function addIndex(context: DdlContext, draft: TableDraft, request: IndexRequest): void {
+  if (request.type === 'primary') makeNotNull(draft, request.parts);
+  const serving = request.implied === true ? draft.servingIndex(request) : undefined;
+  const isTwin = serving?.info.implied === true && serving.parts.length === request.parts.length;
+  if (serving !== undefined && !isTwin) return;
+  // The implicit index of another foreign key is reused for the new one, including its entries.
+  if (serving !== undefined) draft.indexes = draft.indexes.filter((index) => index !== serving);
+  const existing = draft.indexes.map(({ info }) => info);
+  const table: IndexedTable = {
+    columns: () => draft.numbered(),
+    addExpression: (expression, index, position) => {
+      const place = { index, position, id: draft.nextColumnId++, offset: draft.columns.length };
+      const column = expressionColumn(context, expression, draft.numbered(), place);
+      draft.insert(column, undefined);
+      return column;
+    },
+  };
+  draft.addIndex(buildIndex(request, table, existing, serving?.info.id ?? draft.nextIndexId, context));
+}
+
+/** The columns of a primary key become NOT NULL. */
+function makeNotNull(draft: TableDraft, parts: readonly ddl.KeyPart[]): void {
+  for (const part of parts) {
+    const column = part.kind === 'column' ? draft.find(part.name.name) : undefined;
+    if (column?.type.nullable !== true) continue;
+    draft.replace(asKeyColumn(column));
+    draft.madeNotNull.add(column.id);
+  }
+}

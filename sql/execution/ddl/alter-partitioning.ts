@@ -1,0 +1,57 @@
+/** ALTER TABLE … PARTITION BY and REMOVE PARTITIONING, and the validation of other changes to a partitioned table. */
+
+import { type ColumnInfo, sqlErrors, type TableInfo } from '../../../engine/index.ts';
+import type * as ddl from '../../../parser/index.ts';
+import { columnarReplicasOf } from '../../schema/catalog/columnar-replicas.ts';
+import { partitionFunction } from '../../schema/partition/partition-function.ts';
+import type { DdlContext } from './ddl-context.ts';
+import { buildPartitioning, checkPartitioning, knownPartitioning } from './partition-definition.ts';
+import { checkMayHavePartitions } from './partition-rules.ts';
+
+/** A placeholder. New partitions get their ids when the table is copied. */
+const NO_ID = 0;
+
+/** `after`: the table with all other changes of the statement. */
+export async function withPartitioning(
+  context: DdlContext,
+  after: TableInfo,
+  actions: readonly ddl.AlterTableAction[],
+): Promise<TableInfo> {
+  const action = actions.find(({ kind }) => kind === 'partition-by' || kind === 'remove-partitioning');
+  if (action === undefined) return after;
+  if (action.kind !== 'partition-by') {
+    if (after.partitioning === undefined) throw sqlErrors.partitionMgmtOnNonpartitioned();
+    return { ...after, partitioning: undefined };
+  }
+  const node = await knownPartitioning(context, action.partitioning);
+  if (node === undefined) return after;
+  return { ...after, partitioning: buildPartitioning(context, node, after, () => NO_ID) };
+}
+
+/** Throws 1178, 1214, 1488, 1503, 1506 and 3855. */
+export function checkPartitionedChange(before: TableInfo, after: TableInfo): void {
+  const { partitioning } = after;
+  if (partitioning === undefined) return;
+  if (before.partitioning === partitioning) {
+    const { offsets, partitions, subpartitions } = partitionFunction(before);
+    for (const offset of offsets) {
+      const column = before.columns[offset] as ColumnInfo;
+      const isKept = after.columns.some(({ id, name }) => id === column.id && name === column.name);
+      if (isKept) continue;
+      const isInFunction = [partitions, subpartitions].some(
+        (chooser) => chooser?.expression !== undefined && chooser.offsets.includes(offset),
+      );
+      throw isInFunction ? sqlErrors.dependentByPartitionFunction(column.name) : sqlErrors.fieldNotFoundPart();
+    }
+  }
+  checkMayHavePartitions(after);
+  checkPartitioning(after, { ...partitioning });
+}
+
+/** Throws 1235 if the change combines partitions with a columnar replica, and not all gateways support that. */
+export async function checkPartitionedReplica(context: DdlContext, before: TableInfo, after: TableInfo): Promise<void> {
+  const hasBoth = (table: TableInfo): boolean => table.partitioning !== undefined && columnarReplicasOf(table) > 0;
+  if (!hasBoth(after) || hasBoth(before) || (await context.catalog.features.isActive('partitioned-columnar-replicas')))
+    return;
+  throw sqlErrors.notSupportedYet('a columnar replica of a partitioned table before all gateways are upgraded');
+}

@@ -1,0 +1,474 @@
+/**
+ * ALTER TABLE. Rows identify columns by id, so adding, dropping, reordering and renaming columns changes only metadata.
+ * New indexes are backfilled while DML already maintains them. A change to the row format or the primary key copies the
+ * table under a new id.
+ */
+
+import {
+  type ColumnInfo,
+  DateTime,
+  type Datum,
+  type EvaluationContext,
+  type IndexInfo,
+  identityOf,
+  implicitDefault,
+  lacksSpatialEntries,
+  sqlErrors,
+  type TableInfo,
+  timestampToUtc,
+} from '../../../engine/index.ts';
+import type * as ddl from '../../../parser/index.ts';
+import { rowBinder } from '../../planning/binder/table-expression.ts';
+import { NO_JOB, type SchemaEdit, TableIsChanging } from '../../schema/catalog/catalog.ts';
+import type { DdlJob } from '../../schema/catalog/ddl-job.ts';
+import { encodeCounter } from '../../schema/catalog/id-allocator.ts';
+import { explainLostJob } from '../../schema/catalog/job-recorder.ts';
+import { refuseMerged } from '../../schema/catalog/merged-tables.ts';
+import { autoIncrementKey, rowIdKey, tableKey } from '../../schema/catalog/meta-keys.ts';
+import { beginCopy, endCopy } from '../../schema/catalog/unfinished-changes.ts';
+import { withNewRanges } from '../../schema/partition/new-ranges.ts';
+import { promotedKey } from '../../schema/table/promoted-key.ts';
+import { type RowValue, tableRules } from '../../schema/table/table-rules.ts';
+import { scanRecords } from '../../schema/table/table-scan.ts';
+import { applyActions } from './alter-actions.ts';
+import { checkPartitionedChange, checkPartitionedReplica, withPartitioning } from './alter-partitioning.ts';
+import { restartAutoIncrement } from './auto-increment.ts';
+import { addEntries, backfillIndexes, copyInOrder, copyTable } from './backfill.ts';
+import { actionsAfterGeneratedKey } from './compatibility/generated-key.ts';
+import { withInstantChange, withoutInstantChanges } from './compatibility/instant-columns.ts';
+import { type AlteredTable, logAlteredTable, logPartitionChange } from './compatibility/logged-table.ts';
+import { followsMysqlCopy, isCopyInMysql, withMysqlDefaults } from './compatibility/mysql-copies.ts';
+import { checkGeneratedFromZeroDates, inspectRows, zeroDateError } from './compatibility/row-differences.ts';
+import { checkPartitionsMatchSource, isFromMysql } from './compatibility/source-values.ts';
+import { addedColumns, checkAlgorithm, checkedForReplicas } from './compatibility/table-checks.ts';
+import { changeSchema, type DdlContext, databaseFor, qualify } from './ddl-context.ts';
+import { exchangePartition } from './exchange-partition.ts';
+import { checkExistingRows } from './existing-rows.ts';
+import { warnOfDuplicateIndexes, withSpatialEntries } from './index-definition.ts';
+import { isPartitionAction, managePartitions } from './manage-partitions.ts';
+import { onlineChange } from './online-change.ts';
+import { dropIndexes, isSmall, mayDropOnline, requireUnchanged } from './online-index.ts';
+import { errorOf, isSameTable, OnlineJob, tableBefore } from './online-job.ts';
+import { checkOwnIndexes, checkReferences, updateReferencing } from './reference-check.ts';
+import { rowMapping, strictInsert } from './row-mapping.ts';
+import { clusteredOrder, type OrderColumn, requestedOrder, sortedKeys } from './row-order.ts';
+import { withAlteredSharding } from './sharding.ts';
+import { isVolatileDefault, needsCopy } from './stored-form.ts';
+import {
+  checkAutoIncrement,
+  checkColumnExpressions,
+  checkColumns,
+  checkPromotedKey,
+  checkRequiredKey,
+} from './table-definition.ts';
+import { TableDraft } from './table-draft.ts';
+import { checkNewName, forgetAllocators, renameTables } from './table-statements.ts';
+import { checkExpiryPrivilege, withAlteredTtl } from './ttl-options.ts';
+
+export async function alterTable(context: DdlContext, node: ddl.AlterTable): Promise<number> {
+  const { database, name } = qualify(context, node.table);
+  const current = currentTable(context, database, name);
+  const resumed = resumedJob(context, current);
+  const { withoutWriters = (change) => change() } = context;
+  if (node.actions.some(isOfPartitions)) {
+    await withoutWriters(() => changePartitions(context, database, name, node.actions));
+    return 0;
+  }
+  const { unfinished } = context.catalog;
+  // An unfinished index without a job is left over from a crash if the table can be locked.
+  if (resumed === undefined && (await unfinished.hasLeftovers(current.id))) {
+    await withoutWriters(() => unfinished.settle(current.id));
+  }
+  const before = resumed === undefined ? currentTable(context, database, name) : tableBefore(resumed);
+  const draft = new TableDraft(before);
+  // The gateway that began a copy may have written no spatial entries. Its new indexes are then backfilled later.
+  const hasSpatialEntries = context.hasSpatialEntries === true && resumed?.work?.kind !== 'copy';
+  // The applier has given a replicated statement its source's meaning, and the source has accepted it.
+  const isReplicated = context.statement.replicatedStep !== undefined;
+  const actions = isReplicated ? node.actions : actionsAfterGeneratedKey(node, before);
+  applyActions({ context: { ...context, hasSpatialEntries }, database }, draft, actions);
+  const expiring = withAlteredTtl(context, before, draft.finish(context), node.actions);
+  if (resumed === undefined) checkExpiryPrivilege(context, database, before, expiring);
+  const sharded = await withAlteredSharding(context, before, expiring, node.actions);
+  const partitioned = await withPartitioning(context, sharded, node.actions);
+  const defaulted = isFromMysql(context) ? withMysqlDefaults(context, before, partitioned) : partitioned;
+  const drafted = withInstantChange(before, withOriginDefaults(context, before, defaulted));
+  await checkAltered(context, node, before, drafted);
+  if (resumed === undefined && !isReplicated) {
+    checkAlgorithm(node, before, drafted);
+    await checkGeneratedFromZeroDates(context, before, drafted);
+  }
+  const checked = checkedForReplicas(context, database, drafted, before);
+  const enablesKeys = node.actions.length === 1 && node.actions[0]?.kind === 'enable-keys';
+  const after = enablesKeys && hasSpatialEntries ? withSpatialEntries(checked) : checked;
+  const rename = node.actions.findLast((action) => action.kind === 'rename-table');
+  const named = rename && qualify(context, rename.to);
+  const target = named?.name === name && named.database === database ? undefined : named;
+  if (target !== undefined) checkNewName(context, before, target);
+  const place = { database, name };
+  const skipped = new Set(node.actions.flatMap((action, i) => (draft.skipped.has(action) ? [i] : [])));
+  const applying = { ...context, copiesAsMysql: followsMysqlCopy(context, node, before, after) };
+  const log: LogChange = (rows) =>
+    logAlteredTable(applying, { place, target: target ?? place, before, after, skipped, rows });
+  log();
+  if (resumed?.logged !== undefined) context.job?.logAs(resumed.logged);
+  const order = resumed === undefined ? requestedOrder(context, node, before, after) : undefined;
+  const rows = await apply(applying, database, before, after, log, order).catch(explainLostJob);
+  warnOfDuplicateIndexes(context, database, after, before.indexes);
+  if (context.catalog.ids.isOrdered(before) !== context.catalog.ids.isOrdered(after)) forgetAllocators(context, before);
+  if (node.actions.some((action) => action.kind === 'options' && startsAutoIncrement(action))) {
+    await restartAutoIncrement(context, currentTable(context, database, name));
+  }
+  if (target !== undefined) await renameTables(context, [{ from: { database, name }, to: target }]);
+  return rows;
+}
+
+async function checkAltered(
+  context: DdlContext,
+  node: ddl.AlterTable,
+  before: TableInfo,
+  after: TableInfo,
+): Promise<void> {
+  if (after.columns.length === 0) throw sqlErrors.cantRemoveAllFields();
+  checkColumns(after.columns);
+  checkAutoIncrement(after);
+  checkPromotedKey(after);
+  if (node.actions.some(({ kind }) => kind !== 'rename-table')) checkRequiredKey(context, after);
+  checkColumnExpressions(context, after, before);
+  checkOwnIndexes(before, after);
+  checkPartitionedChange(before, after);
+  await checkPartitionedReplica(context, before, after);
+  await checkZeroDates(context, before, after);
+  await checkNewGeometries(context, before, after);
+}
+
+/** Updates the form in which the statement is written to the binlog. */
+type LogChange = (rows?: AlteredTable['rows']) => void;
+
+function isOfPartitions(action: ddl.AlterTableAction): boolean {
+  return isPartitionAction(action) || action.kind === 'exchange-partition';
+}
+
+/** Runs a partition management action, which must be the only action of the statement. */
+async function changePartitions(
+  context: DdlContext,
+  database: string,
+  name: string,
+  actions: readonly ddl.AlterTableAction[],
+): Promise<void> {
+  const [action, ...others] = actions;
+  if (action === undefined || others.length > 0) {
+    throw sqlErrors.notSupportedYet('ALTER TABLE of partitions together with other changes');
+  }
+  const table = currentTable(context, database, name);
+  checkPartitionsMatchSource(context, table, action);
+  if (isPartitionAction(action)) {
+    logPartitionChange(context, table);
+    return managePartitions(context, database, table, action);
+  }
+  if (action.kind !== 'exchange-partition') return;
+  const place = qualify(context, action.table);
+  const other = { place, table: currentTable(context, place.database, place.name) };
+  logPartitionChange(context, table, [{ place: { database, name }, table }, other]);
+  await exchangePartition(context, database, withoutInstantChanges(table), action, {
+    place,
+    table: withoutInstantChanges(other.table),
+  });
+}
+
+/**
+ * If this statement is the replay of the table's orphaned job, adopts and returns that job. Throws TableIsChanging if
+ * the table has any other job.
+ */
+function resumedJob({ catalog, job }: DdlContext, { job: id }: TableInfo): DdlJob | undefined {
+  if (id === undefined) return undefined;
+  const found = catalog.resumed.get(id);
+  if (found === undefined || job === undefined || found.query !== job.query) throw new TableIsChanging(id);
+  catalog.resumed.delete(id);
+  job.adopt(found);
+  return found;
+}
+
+/** Applies the change online where that is worthwhile, and otherwise while writers are blocked. */
+async function apply(
+  context: DdlContext,
+  database: string,
+  before: TableInfo,
+  after: TableInfo,
+  log: LogChange,
+  order: readonly OrderColumn[] | undefined,
+): Promise<number> {
+  const replace = (schema: SchemaEdit, from: TableInfo, to: TableInfo): void =>
+    replaceTable(context, schema, database, from, to);
+  const mustCopy = order !== undefined || context.copiesAsMysql === true;
+  const online = mustCopy ? undefined : await onlineChange(context, { before, after, replace });
+  if (online !== undefined) {
+    const { job, change, work } = online;
+    const rows = await new OnlineJob({ ...context, job }, database, before, change).run(work);
+    return change.kind === 'copy' && isCopyInMysql(before, after) ? rows : 0;
+  }
+  if (!mustCopy && (await mayDropOnline(context, before, after)))
+    return dropIndexes(context, { before, after, replace });
+  const { withoutWriters = (change) => change() } = context;
+  return withoutWriters(async () => {
+    // Another gateway may have dropped an index without taking the lock.
+    await context.catalog.reload();
+    const current = currentTable(context, database, before.name);
+    if (!isSameTable(current, before)) throw new TableIsChanging(NO_JOB);
+    if ((context.job?.logged?.statements.length ?? 0) > 0) log(await inspectRows(context, before));
+    if (mustCopy || needsCopy(before, after)) return copyAltered(context, database, before, after, log, order);
+    return alterInPlace(context, database, before, after);
+  });
+}
+
+/**
+ * A new NOT NULL date column without a default would fill rows with 0000-00-00. Throws 1292 if sql_mode forbids that.
+ */
+async function checkZeroDates(context: DdlContext, before: TableInfo, after: TableInfo): Promise<void> {
+  const { sqlMode } = context.statement.evaluation;
+  if (!sqlMode.strict || !sqlMode.noZeroDate || context.statement.replicatedStep !== undefined) return;
+  const column = after.columns.find(
+    ({ originDefault, name }) =>
+      originDefault instanceof DateTime && originDefault.isZero && before.columns.every((old) => old.name !== name),
+  );
+  if (column === undefined || (await isEmpty(context, before))) return;
+  throw zeroDateError(column, DateTime.zero, 1);
+}
+
+/** A new NOT NULL spatial column without a default has no valid value for existing rows. Throws 1138. */
+async function checkNewGeometries(context: DdlContext, before: TableInfo, after: TableInfo): Promise<void> {
+  const lacksValue = addedColumns(before, after).some(
+    ({ type, generated, default: given }) =>
+      type.geometry !== undefined && !type.nullable && generated === undefined && given.kind === 'none',
+  );
+  if (lacksValue && context.statement.replicatedStep === undefined && !(await isEmpty(context, before)))
+    throw sqlErrors.invalidUseOfNull();
+}
+
+async function isEmpty(context: DdlContext, table: TableInfo): Promise<boolean> {
+  const { storage } = context.catalog;
+  const reader = storage.snapshot(await storage.currentTs());
+  const scanner = scanRecords(reader, table, { limit: 1 });
+  const pairs = await scanner.next(1);
+  scanner.close();
+  return pairs.length === 0;
+}
+
+function startsAutoIncrement(action: Extract<ddl.AlterTableAction, { kind: 'options' }>): boolean {
+  return action.options.some((option) => option.kind === 'auto-increment');
+}
+
+function currentTable(context: DdlContext, database: string, name: string): TableInfo {
+  const snapshot = context.catalog.snapshot();
+  const table = snapshot.table(database, name);
+  if (table === undefined) {
+    if (!snapshot.hasDatabase(database)) throw sqlErrors.badDb(database);
+    throw sqlErrors.noSuchTable(database, name);
+  }
+  if (table.view !== undefined) throw sqlErrors.wrongObject(database, name, 'BASE TABLE');
+  refuseMerged(table);
+  return table;
+}
+
+/** Replaces the table definition. The statement is retried if the table has changed since the draft was made. */
+function replaceUnchanged(
+  context: DdlContext,
+  schema: SchemaEdit,
+  database: string,
+  before: TableInfo,
+  after: TableInfo,
+): void {
+  requireUnchanged(schema, before);
+  replaceTable(context, schema, database, before, after);
+}
+
+/** Replaces the table definition. Fails if the table was dropped or replaced. */
+function replaceTable(
+  context: DdlContext,
+  schema: SchemaEdit,
+  database: string,
+  before: TableInfo,
+  after: TableInfo,
+): void {
+  const { info } = databaseFor(schema, context, database);
+  const current = schema.table(database, before.name);
+  if (current === undefined || current.id !== before.id) throw sqlErrors.noSuchTable(database, before.name);
+  updateReferencing(schema, database, before, after);
+  schema.putTable(info, checkReferences(context, schema, database, after, before));
+  if (before.id !== after.id) schema.transaction.delete(tableKey(before.databaseId, before.id));
+}
+
+/* ------------------------------------------------------------------ in place */
+
+async function alterInPlace(
+  context: DdlContext,
+  database: string,
+  before: TableInfo,
+  after: TableInfo,
+): Promise<number> {
+  const added = after.indexes.filter((index) => !before.indexes.some((old) => old.id === index.id));
+  const dropped = before.indexes.filter((index) => !after.indexes.some((next) => next.id === index.id));
+  const rows = await checkExistingRows(context, database, before, after);
+  const discard = (schema: SchemaEdit): void => {
+    for (const index of dropped) schema.discardIndex(before, index);
+  };
+  if (added.length === 0) {
+    await changeSchema(context, (schema) => {
+      replaceUnchanged(context, schema, database, before, after);
+      discard(schema);
+    });
+  } else {
+    await addIndexes(context, database, before, after, added);
+    if (dropped.length > 0) await context.catalog.change(discard);
+  }
+  return rows;
+}
+
+/** Indexes a small table in the same transaction as the schema change. Returns false if the table is too large. */
+async function addIndexesAtOnce(
+  context: DdlContext,
+  database: string,
+  before: TableInfo,
+  after: TableInfo,
+  added: readonly IndexInfo[],
+): Promise<boolean> {
+  if (!(await isSmall(context, before))) return false;
+  await changeSchema(context, async (schema) => {
+    replaceUnchanged(context, schema, database, before, after);
+    await addEntries(schema.transaction, after, added, context.statement.evaluation.timeZone);
+  });
+  return true;
+}
+
+/**
+ * Adds indexes. They are write-only during the backfill and then become public. A failure, such as a duplicate, rolls
+ * them back.
+ */
+async function addIndexes(
+  context: DdlContext,
+  database: string,
+  before: TableInfo,
+  after: TableInfo,
+  added: readonly IndexInfo[],
+): Promise<void> {
+  if (await addIndexesAtOnce(context, database, before, after, added)) return;
+  const ids = new Set(added.map((index) => index.id));
+  const writeOnly: TableInfo = {
+    ...after,
+    indexes: after.indexes.map((index) => (ids.has(index.id) ? { ...index, state: 'write-only' } : index)),
+  };
+  context.job?.reach({ state: 'running', schemaState: 'write-only' });
+  await changeSchema(context, (schema) => replaceUnchanged(context, schema, database, before, writeOnly));
+  const zone = context.statement.evaluation.timeZone;
+  const stored = added.filter((index) => !lacksSpatialEntries(index));
+  try {
+    await backfillIndexes(context.catalog.storage, writeOnly, stored, zone);
+    context.job?.reach({ state: 'synced', schemaState: 'public' });
+    await changeSchema(context, (schema) => replaceTable(context, schema, database, writeOnly, after));
+  } catch (error) {
+    context.job?.reach({ state: 'rollback done', schemaState: 'none', error: errorOf(error) });
+    await changeSchema(context, (schema) => {
+      // The index ids are not reused, because their entries are deleted later.
+      replaceTable(context, schema, database, writeOnly, { ...before, nextIndexId: after.nextIndexId });
+      for (const index of added) schema.discardIndex(before, index);
+    });
+    throw error;
+  }
+}
+
+/* ------------------------------------------------------------------ copy */
+
+async function copyAltered(
+  context: DdlContext,
+  database: string,
+  before: TableInfo,
+  draft: TableInfo,
+  log: LogChange,
+  order: readonly OrderColumn[] | undefined,
+): Promise<number> {
+  const { storage } = context.catalog;
+  const copyIds: number[] = [];
+  const empty = await changeSchema(context, (schema) => {
+    const nextId = (): number => {
+      const id = beginCopy(schema, before.id);
+      copyIds.push(id);
+      return id;
+    };
+    return withNewRanges(draft, nextId(), nextId);
+  });
+  const after: TableInfo = {
+    ...empty,
+    identity: identityOf(before),
+    columns: draft.columns.map((column) => ({ ...column, originDefault: undefined })),
+  };
+  const evaluation = strictInsert(context.statement.evaluation);
+  let mayBeSwapped = false;
+  try {
+    const mapping = rowMapping(context, before, after, evaluation);
+    const { timeZone } = evaluation;
+    const sorted = order ?? (mapping.numbering.column && clusteredOrder(before));
+    const keys = sorted && sortedKeys(storage.snapshot(await storage.currentTs()), before, sorted, evaluation);
+    const rows = await (keys === undefined
+      ? copyTable(storage, before, after, mapping.map, timeZone, mapping.numbering.column && promotedKey(before))
+      : copyInOrder(storage, before, after, mapping.map, timeZone, keys));
+    if (mapping.numbering.hasGenerated) log('numbered');
+    // The copy has already evaluated all CHECK constraints.
+    // The mapping has evaluated the checks, so only new foreign keys remain.
+    await checkExistingRows(context, database, { ...after, foreignKeys: before.foreignKeys }, after);
+    await changeSchema(context, async (schema) => {
+      replaceUnchanged(context, schema, database, before, after);
+      endCopy(schema, ...copyIds);
+      mayBeSwapped = true;
+      const handedOut = (await context.catalog.ids.peek(autoIncrementKey(before.databaseId, before.id))) - 1n;
+      const used = mapping.numbering.last > handedOut ? mapping.numbering.last : handedOut;
+      if (used > 0n) schema.transaction.put(autoIncrementKey(after.databaseId, after.id), encodeCounter(used));
+      schema.discardTable(before);
+    });
+    context.catalog.statistics.add(after.id, rows);
+    await bumpRowIds(context, before, after, rows);
+    forgetAllocators(context, before);
+    return order !== undefined || isCopyInMysql(before, after) ? rows : 0;
+  } catch (error) {
+    await context.catalog.unfinished.abandonCopies(copyIds, { mayBeSwapped });
+    throw error;
+  }
+}
+
+/** Advances the new table's row id allocator past the ids that the copy used. */
+async function bumpRowIds(context: DdlContext, before: TableInfo, after: TableInfo, rows: number): Promise<void> {
+  const { ids } = context.catalog;
+  const last = (await ids.peek(rowIdKey(before.databaseId, before.id))) - 1n;
+  const used = last > BigInt(rows) ? last : BigInt(rows);
+  if (used > 0n) await ids.rebase(rowIdKey(after.databaseId, after.id), used);
+}
+
+/* ---- origin defaults ---- */
+
+/**
+ * Sets the origin default of new columns: the value that existing rows show, evaluated now. A TIMESTAMP is kept in UTC,
+ * like stored values.
+ */
+function withOriginDefaults(context: DdlContext, before: TableInfo, after: TableInfo): TableInfo {
+  const old = new Set(before.columns.map((column) => column.id));
+  if (after.columns.every((column) => old.has(column.id))) return after;
+  const evaluation = strictInsert(context.statement.evaluation);
+  const columns = after.columns.map((column): ColumnInfo => {
+    if (old.has(column.id) || column.generated !== undefined || isVolatileDefault(column)) return column;
+    return { ...column, originDefault: originDefault(context, after, column, evaluation) ?? undefined };
+  });
+  return { ...after, columns };
+}
+
+function originDefault(
+  context: DdlContext,
+  table: TableInfo,
+  column: ColumnInfo,
+  evaluation: EvaluationContext,
+): Datum {
+  if (column.default.kind === 'none') return column.type.nullable ? null : implicitDefault(column.type);
+  const rule = tableRules(table, rowBinder(context.environment)).defaults[column.offset] as RowValue;
+  const value = rule([], evaluation, 1);
+  return column.type.name === 'timestamp' && value instanceof DateTime
+    ? timestampToUtc(value, evaluation.timeZone)
+    : value;
+}

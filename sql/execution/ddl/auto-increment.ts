@@ -1,0 +1,87 @@
+/** AUTO_INCREMENT handling in ALTER TABLE: numbering existing rows, and resetting the counter. */
+
+import type { ColumnInfo, Datum, TableInfo } from '../../../engine/index.ts';
+import { encodeCounter } from '../../schema/catalog/id-allocator.ts';
+import { autoIncrementKey } from '../../schema/catalog/meta-keys.ts';
+import { tableCodec } from '../../schema/table/table-codec.ts';
+import { eachPage, scanRecords } from '../../schema/table/table-scan.ts';
+import { changeSchema, type DdlContext } from './ddl-context.ts';
+
+/** Numbers the rows of a column that becomes AUTO_INCREMENT, as inserting them one after the other would. */
+export class RowNumbering {
+  /** Undefined if the table has no new AUTO_INCREMENT column. */
+  readonly column: ColumnInfo | undefined;
+  readonly #keepsZero: boolean;
+  /** Whether any row has got a new number. */
+  hasGenerated = false;
+  readonly #increment: bigint;
+  readonly #offset: bigint;
+  #last: bigint;
+
+  constructor({ statement }: DdlContext, before: TableInfo, after: TableInfo) {
+    const column = after.columns.find(({ autoIncrement }) => autoIncrement);
+    const isOld = before.columns.some(({ id, autoIncrement }) => autoIncrement && id === column?.id);
+    this.column = isOld ? undefined : column;
+    this.#keepsZero = statement.evaluation.sqlMode.noAutoValueOnZero;
+    this.#increment = wholeNumber(statement.variable('auto_increment_increment').value);
+    const offset = wholeNumber(statement.variable('auto_increment_offset').value);
+    this.#offset = offset > this.#increment ? 1n : offset;
+    const isStartGiven = this.column !== undefined && after.autoIncrementStart !== before.autoIncrementStart;
+    this.#last = isStartGiven ? BigInt(after.autoIncrementStart - 1) : 0n;
+  }
+
+  /** The largest number in use so far. */
+  get last(): bigint {
+    return this.#last;
+  }
+
+  /** Returns the row's number, given its current `value` in the column. */
+  valueOf(value: Datum | undefined): Datum {
+    const isMissing = value === null || value === undefined || (Number(value) === 0 && !this.#keepsZero);
+    const number = isMissing ? this.#next() : wholeNumber(value);
+    if (number > this.#last) this.#last = number;
+    if (!isMissing) return value;
+    this.hasGenerated = true;
+    return number <= Number.MAX_SAFE_INTEGER ? Number(number) : number;
+  }
+
+  #next(): bigint {
+    if (this.#last < this.#offset) return this.#offset;
+    return this.#last + this.#increment - ((this.#last - this.#offset) % this.#increment);
+  }
+}
+
+function wholeNumber(value: Datum): bigint {
+  return typeof value === 'bigint' ? value : BigInt(Math.trunc(Number(value)));
+}
+
+/** Applies AUTO_INCREMENT = n. The next value is n, or one more than the table's largest value if that is greater. */
+export async function restartAutoIncrement(context: DdlContext, table: TableInfo): Promise<void> {
+  const column = table.columns.find(({ autoIncrement }) => autoIncrement);
+  if (column === undefined) return;
+  const asked = BigInt(Math.max(table.autoIncrementStart, 1)) - 1n;
+  const { ids } = context.catalog;
+  const key = autoIncrementKey(table.databaseId, table.id);
+  const isLower = asked < (await ids.peek(key)) - 1n;
+  const largest = isLower ? await largestNumber(context, table, column) : 0n;
+  await changeSchema(context, (schema) => {
+    schema.transaction.put(key, encodeCounter(largest > asked ? largest : asked));
+  });
+  ids.forget(key);
+}
+
+async function largestNumber(context: DdlContext, table: TableInfo, column: ColumnInfo): Promise<bigint> {
+  const { storage } = context.catalog;
+  const scanner = scanRecords(storage.snapshot(await storage.currentTs()), table, {});
+  const codec = tableCodec(table);
+  const decoder = codec.decoder([column.offset]);
+  const { timeZone } = context.statement.evaluation;
+  let largest = 0n;
+  await eachPage(scanner, context.statement.evaluation, (page) => {
+    for (const { key, value } of page) {
+      const [number = null] = decoder.decode(codec.handleOf(key), value, timeZone);
+      if (number !== null && wholeNumber(number) > largest) largest = wholeNumber(number);
+    }
+  });
+  return largest;
+}

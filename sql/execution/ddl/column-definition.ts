@@ -1,0 +1,273 @@
+/** Builds and validates one column definition of CREATE or ALTER TABLE. */
+
+import type { ColumnId } from '../../../base/index.ts';
+import {
+  type ColumnDefault,
+  type ColumnInfo,
+  convertForStore,
+  DateTime,
+  type Datum,
+  deriveEvaluation,
+  type EvaluationContext,
+  type FieldType,
+  findReferenceSystem,
+  SqlError,
+  spatialErrors,
+  sqlErrors,
+  timestampToUtc,
+} from '../../../engine/index.ts';
+import type * as ast from '../../../parser/index.ts';
+import type * as ddl from '../../../parser/index.ts';
+import { type CharsetDefaults, columnType, isStoredAsBytes } from '../../planning/binder/column-type.ts';
+import { expressionText } from '../../planning/binder/expression-text.ts';
+import { bindRowExpression } from '../../planning/binder/table-expression.ts';
+import { charsetCollation, type DdlContext, evaluateConstant } from './ddl-context.ts';
+import type { ForeignKeyRequest } from './foreign-key.ts';
+
+export interface BuiltColumn {
+  readonly column: ColumnInfo;
+  /** Keys and constraints that the column's options declare. */
+  readonly primaryKey: boolean;
+  readonly unique: boolean;
+  readonly checks: readonly Extract<ddl.ColumnOption, { kind: 'check' }>[];
+  readonly references: readonly ForeignKeyRequest[];
+}
+
+function optionOf<K extends ddl.ColumnOption['kind']>(
+  definition: ddl.ColumnDefinition,
+  kind: K,
+): Extract<ddl.ColumnOption, { kind: K }> | undefined {
+  return definition.options.findLast((option) => option.kind === kind) as
+    | Extract<ddl.ColumnOption, { kind: K }>
+    | undefined;
+}
+
+export interface ColumnPlace {
+  readonly id: number;
+  readonly offset: number;
+}
+
+const DEFAULT_SHARD_BITS = 5;
+export const DEFAULT_RANGE_BITS = 64;
+const MAX_NAME = 64;
+const MAX_COMMENT = 1024;
+
+export function buildColumn(
+  context: DdlContext,
+  definition: ddl.ColumnDefinition,
+  defaults: CharsetDefaults,
+  place: ColumnPlace,
+): BuiltColumn {
+  const name = definition.name.name;
+  checkName(name);
+  const primaryKey = optionOf(definition, 'primary-key') !== undefined;
+  const autoIncrement =
+    optionOf(definition, 'auto-increment') !== undefined || optionOf(definition, 'serial-default') !== undefined;
+  const random = optionOf(definition, 'auto-random');
+  const generated = optionOf(definition, 'generated');
+  const { statement } = context;
+  const note = ({ errno, message }: SqlError): void => statement.warn({ level: 'Note', errno, message });
+  const tolerate = statement.evaluation.sqlMode.strict ? undefined : note;
+  const given = columnType(
+    name,
+    withCollation(context, definition.type),
+    { ...defaults, byLanguage: context.byLanguage },
+    tolerate,
+  );
+  const plain = nullability(definition, given, primaryKey || autoIncrement);
+  const type = withSrid(definition, plain);
+  if (autoIncrement && type.class !== 'int' && type.class !== 'real') throw sqlErrors.wrongFieldSpec(name);
+  if (generated !== undefined) checkGeneratedOptions(definition);
+  const onUpdate = optionOf(definition, 'on-update-now');
+  if (onUpdate !== undefined && (!isTimed(type) || onUpdate.fractionDigits !== type.scale)) {
+    throw sqlErrors.invalidOnUpdate(name);
+  }
+  const comment = commentOf(context, definition);
+  const column: ColumnInfo = {
+    id: place.id as ColumnId,
+    name,
+    offset: place.offset,
+    type,
+    default: generated === undefined ? columnDefault(context, definition, type, autoIncrement) : { kind: 'none' },
+    originDefault: undefined,
+    autoIncrement,
+    // `sharding.ts` validates it once the whole table is known.
+    ...(random && {
+      autoRandom: {
+        shardBits: random.shardBits ?? DEFAULT_SHARD_BITS,
+        rangeBits: random.rangeBits ?? DEFAULT_RANGE_BITS,
+      },
+    }),
+    onUpdateNow: onUpdate !== undefined,
+    comment,
+    ...((definition.type.collation ?? definition.type.charset) === undefined ? {} : { namesCollation: true }),
+    ...(isStoredAsBytes(definition.type) ? { declaredType: definition.type.name } : {}),
+    invisible: definition.options.findLast((o) => o.kind === 'visible' || o.kind === 'invisible')?.kind === 'invisible',
+    state: 'public',
+    ...(generated === undefined
+      ? {}
+      : { generated: { text: expressionText(generated.expression), stored: generated.stored } }),
+  };
+  return {
+    column,
+    primaryKey,
+    unique: optionOf(definition, 'unique') !== undefined || optionOf(definition, 'serial-default') !== undefined,
+    checks: definition.options.filter((option) => option.kind === 'check'),
+    references: definition.options
+      .filter((option) => option.kind === 'references')
+      .map(({ references }) => ({ name: undefined, indexName: undefined, columns: [name], reference: references })),
+  };
+}
+
+/** Applies default_collation_for_utf8mb4. */
+function withCollation(context: DdlContext, type: ast.DataType): ast.DataType {
+  if (type.charset?.toLowerCase() !== 'utf8mb4' || type.collation !== undefined || type.binaryCollation) return type;
+  return { ...type, collation: charsetCollation(context, type.charset).name };
+}
+
+/**
+ * Returns the column comment. One that is too long throws 1629 in strict mode, and is otherwise truncated with a
+ * warning.
+ */
+function commentOf({ statement }: DdlContext, definition: ddl.ColumnDefinition): string {
+  const characters = [...(optionOf(definition, 'comment')?.text ?? '')];
+  if (characters.length > MAX_COMMENT) {
+    const error = sqlErrors.tooLongFieldComment(definition.name.name, MAX_COMMENT);
+    if (statement.evaluation.sqlMode.strict) throw error;
+    statement.warn({ level: 'Warning', errno: error.errno, message: error.message });
+  }
+  return characters.slice(0, MAX_COMMENT).join('');
+}
+
+/** Applies the SRID option. Throws 1221 for a non-spatial column and 3548 for an unknown reference system. */
+function withSrid(definition: ddl.ColumnDefinition, type: FieldType): FieldType {
+  const option = optionOf(definition, 'srid');
+  if (option === undefined) return type;
+  if (type.geometry === undefined) throw sqlErrors.wrongUsage('SRID', 'non-geometry column');
+  if (findReferenceSystem(option.srid) === undefined) throw spatialErrors.srsNotFound(option.srid);
+  return { ...type, geometry: { ...type.geometry, srid: option.srid } };
+}
+
+const NOT_GENERATED = {
+  default: 'DEFAULT',
+  'on-update-now': 'ON UPDATE',
+  'auto-increment': 'AUTO_INCREMENT',
+  'serial-default': 'AUTO_INCREMENT',
+} as const;
+
+function checkGeneratedOptions(definition: ddl.ColumnDefinition): void {
+  for (const { kind } of definition.options) {
+    if (kind in NOT_GENERATED) {
+      throw sqlErrors.wrongUsage(NOT_GENERATED[kind as keyof typeof NOT_GENERATED], 'generated column');
+    }
+  }
+}
+
+function isTimed({ name }: FieldType): boolean {
+  return name === 'datetime' || name === 'timestamp';
+}
+
+export function checkName(name: string): void {
+  if (name.length > MAX_NAME) throw sqlErrors.tooLongIdent(name);
+  if (name === '' || name.endsWith(' ')) throw sqlErrors.wrongColumnName(name);
+}
+
+function nullability(definition: ddl.ColumnDefinition, type: FieldType, implied: boolean): FieldType {
+  const last = definition.options.findLast((option) => option.kind === 'null' || option.kind === 'not-null');
+  if (last?.kind === 'not-null' || implied) return { ...type, nullable: false };
+  return { ...type, nullable: true };
+}
+
+function columnDefault(
+  context: DdlContext,
+  definition: ddl.ColumnDefinition,
+  type: FieldType,
+  autoIncrement: boolean,
+): ColumnDefault {
+  const option = optionOf(definition, 'default');
+  if (option === undefined) return { kind: 'none' };
+  const name = definition.name.name;
+  if (autoIncrement) throw sqlErrors.invalidDefault(name);
+  return defaultValue(context, name, type, option.value, option.parenthesised);
+}
+
+/** Throws 1067 for a value that the column cannot hold. */
+export function defaultValue(
+  context: DdlContext,
+  name: string,
+  type: FieldType,
+  value: ast.Expression,
+  parenthesised: boolean,
+): ColumnDefault {
+  if (value.kind === 'call' && value.name === 'now' && !parenthesised) return nowDefault(name, type, value);
+  // MySQL accepts only constants without parentheses. A call such as CURRENT_DATE is stored as an expression, so that
+  // it is not frozen at its current value.
+  if (parenthesised || value.kind === 'call') return { kind: 'expression', text: `(${expressionText(value)})` };
+  if (value.kind === 'null') {
+    if (!type.nullable) throw sqlErrors.invalidDefault(name);
+    return { kind: 'value', value: null };
+  }
+  if (takesNoConstant(type)) {
+    const error = sqlErrors.blobCantHaveDefault(name);
+    const isEmpty = value.kind === 'string' && value.value === '';
+    if (!isEmpty || context.statement.evaluation.sqlMode.strict) throw error;
+    context.statement.warn({ level: 'Warning', errno: error.errno, message: error.message });
+    return { kind: 'none' };
+  }
+  const bound = bindRowExpression(value, '', [], context.environment);
+  try {
+    const datum = evaluateConstant(context, bound);
+    if (type.name === 'bit' && value.kind === 'bytes' && value.bytes.length === 0) throw sqlErrors.invalidDefault(name);
+    if (type.class === 'time' && typeof datum === 'string' && datum.trim() === '') throw sqlErrors.invalidDefault(name);
+    const strict = strictForDefault(context.statement.evaluation, type);
+    if (type.class === 'enum' || type.class === 'set') refuseNumber(name, type, datum);
+    const stored = convertForStore(datum, bound.type, { name, type }, strict);
+    // Only a date with a zero part may become the zero TIMESTAMP. Earlier versions have logged others too.
+    if (
+      type.name === 'timestamp' &&
+      stored instanceof DateTime &&
+      stored.isZero &&
+      context.statement.replicatedStep === undefined
+    ) {
+      const wider = { ...type, name: 'datetime' } as const;
+      const given = convertForStore(datum, bound.type, { name, type: wider }, strictForDefault(strict, wider));
+      if (given instanceof DateTime && !given.hasZeroPart) throw sqlErrors.invalidDefault(name);
+    }
+    if (type.name !== 'timestamp' || !(stored instanceof DateTime) || stored.hasZeroPart)
+      return { kind: 'value', value: stored };
+    return { kind: 'value', value: stored, utc: timestampToUtc(stored, strict.timeZone) };
+  } catch (error) {
+    if (error instanceof SqlError) throw sqlErrors.invalidDefault(name);
+    throw error;
+  }
+}
+
+/** Returns true for TEXT, BLOB and JSON, which accept only expression defaults. */
+export function takesNoConstant({ name }: FieldType): boolean {
+  return name === 'json' || name.endsWith('text') || name.endsWith('blob');
+}
+
+/**
+ * Returns a strict context, because a default must fit its column in every sql_mode. Zero dates, and TIMESTAMP values
+ * that become zero, still follow the session's mode.
+ */
+function strictForDefault(evaluation: EvaluationContext, type: FieldType): EvaluationContext {
+  const own = evaluation.sqlMode;
+  const isAsGiven = own.strict || type.name === 'timestamp';
+  const sqlMode = isAsGiven ? own : { ...own, strict: true, noZeroDate: false, noZeroInDate: false };
+  return deriveEvaluation(evaluation, { sqlMode, statementKind: 'insert', ignoreErrors: false });
+}
+
+/** Rejects a member number as the default of an ENUM or SET. The default must be given by name. */
+function refuseNumber(name: string, { elements = [] }: FieldType, value: Datum): void {
+  const text = String(value);
+  if (/^\d+$/.test(text) && !elements.includes(text)) throw sqlErrors.invalidDefault(name);
+}
+
+function nowDefault(name: string, type: FieldType, value: ast.FunctionCall): ColumnDefault {
+  if (!isTimed(type)) throw sqlErrors.invalidDefault(name);
+  const [digits] = value.args;
+  const given = digits?.kind === 'integer' ? Number(digits.value) : 0;
+  if (given !== type.scale) throw sqlErrors.invalidDefault(name);
+  return { kind: 'expression', text: given === 0 ? 'CURRENT_TIMESTAMP' : `CURRENT_TIMESTAMP(${given})` };
+}

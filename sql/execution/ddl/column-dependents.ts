@@ -1,0 +1,63 @@
+/** Finds the table expressions that depend on a column, and so prevent it from being dropped or renamed. */
+
+import { type ColumnInfo, sqlErrors, type TableInfo } from '../../../engine/index.ts';
+import { type Expression, parseExpression } from '../../../parser/index.ts';
+
+/** Returns the lower-case names of the columns that an expression references. */
+export function columnsOf(expression: Expression): ReadonlySet<string> {
+  const names = new Set<string>();
+  collect(expression, names);
+  return names;
+}
+
+/** Like `columnsOf`, for an expression stored as SQL text. */
+export function columnsOfText(text: string): ReadonlySet<string> {
+  return columnsOf(parseExpression(text));
+}
+
+function collect(value: unknown, into: Set<string>): void {
+  if (Array.isArray(value)) {
+    for (const item of value) collect(item, into);
+    return;
+  }
+  if (value === null || typeof value !== 'object' || value instanceof Uint8Array) return;
+  if ('kind' in value && value.kind === 'column' && 'name' in value) {
+    into.add((value.name as { readonly name: string }).name.toLowerCase());
+    return;
+  }
+  for (const item of Object.values(value)) collect(item, into);
+}
+
+/**
+ * Throws 3959, 3108, 3837 or 3766 if another expression of `table` references `column`, which is being dropped or
+ * renamed. A CHECK on only a dropped column is allowed, because it is dropped too.
+ */
+export function checkNoDependents(table: TableInfo, column: ColumnInfo, isDropped: boolean): void {
+  const name = column.name.toLowerCase();
+  for (const check of table.checks) {
+    const needed = columnsOfText(check.text);
+    if (!needed.has(name) || (isDropped && needed.size === 1)) continue;
+    throw sqlErrors.dependentByCheckConstraint(check.name, column.name);
+  }
+  for (const other of table.columns) {
+    if (other.id === column.id) continue;
+    if (other.generated !== undefined && columnsOfText(other.generated.text).has(name)) {
+      throw other.isIndexExpression === true
+        ? sqlErrors.dependentByFunctionalIndex(column.name)
+        : sqlErrors.dependentByGeneratedColumn(column.name);
+    }
+    if (other.default.kind === 'expression' && columnsOfText(other.default.text).has(name)) {
+      throw sqlErrors.dependentByDefaultGeneratedValue(column.name, table.name);
+    }
+  }
+}
+
+/** Returns the enforced checks that existing rows have not passed. The same text is a new check if a name in it now means another column. */
+export function unverifiedChecks(before: TableInfo, after: TableInfo): TableInfo['checks'] {
+  const idOf = ({ columns }: TableInfo, name: string): number | undefined =>
+    columns.find((column) => column.name.toLowerCase() === name)?.id;
+  const isVerified = ({ name, text }: TableInfo['checks'][number]): boolean =>
+    before.checks.some((old) => old.enforced && old.name === name && old.text === text) &&
+    [...columnsOfText(text)].every((column) => idOf(before, column) === idOf(after, column));
+  return after.checks.filter((check) => check.enforced && !isVerified(check));
+}

@@ -1,0 +1,94 @@
+/** The clauses of DDL statements that affect security, durability or results in MySQL or TiDB, and have no effect in Shoal. */
+
+import { sqlErrors } from '../../../../engine/index.ts';
+import type * as ddl from '../../../../parser/index.ts';
+import { type CompatibilityHost, type Ignored, reportIgnored } from '../../../statement/compatibility.ts';
+import type { SchemaChange } from '../../../statement/traits.ts';
+
+const NOT_ENCRYPTED = 'data is stored unencrypted';
+const IN_DATA_DIRECTORY = 'all tables are stored in the data directory';
+const BUILT_IN_TABLESPACES = /^innodb_(file_per_table|system|temporary)$/i;
+
+export function reportIgnoredClauses(host: CompatibilityHost, statement: SchemaChange): void {
+  for (const ignored of ignoredClauses(statement)) reportIgnored(host, ignored);
+}
+
+function ignoredClauses(statement: SchemaChange): readonly Ignored[] {
+  if (statement.kind === 'create-database' || statement.kind === 'alter-database') {
+    const { encryption, readOnly } = statement.options;
+    return [
+      ...(encryption === true ? [{ what: "ENCRYPTION='Y'", instead: NOT_ENCRYPTED }] : []),
+      ...(readOnly === true ? [{ what: 'READ ONLY = 1', instead: 'the database can still be written' }] : []),
+    ];
+  }
+  if (statement.kind !== 'create-table' && statement.kind !== 'alter-table') return [];
+  const all = [
+    ...optionsOf(statement).flatMap((option) => ignoredOption(option) ?? []),
+    ...(statement.kind === 'create-table' && statement.deletesRowsOnCommit
+      ? [{ what: 'ON COMMIT DELETE ROWS', instead: 'rows stay after COMMIT' }]
+      : []),
+  ];
+  // Each partition may repeat an option.
+  return [...new Map(all.map((ignored) => [ignored.what, ignored])).values()];
+}
+
+function ignoredOption(option: ddl.TableOption): Ignored | undefined {
+  if (option.kind === 'engine' && option.name.toLowerCase() === 'blackhole')
+    return { what: 'ENGINE=BLACKHOLE', instead: 'rows are stored, while a MySQL replica discards them' };
+  if (option.kind !== 'other' || option.value === undefined) return undefined;
+  const value = String(option.value);
+  switch (option.name) {
+    case 'encryption':
+      if (value.toUpperCase() === 'N' || value === '') return undefined;
+      return { what: `ENCRYPTION='${value}'`, instead: NOT_ENCRYPTED, refusal: sqlErrors.cannotFindKeyInKeyring() };
+    case 'data_directory':
+      return { what: 'DATA DIRECTORY', instead: IN_DATA_DIRECTORY, refusal: sqlErrors.unknownDataDirectory() };
+    case 'index_directory':
+      return { what: 'INDEX DIRECTORY', instead: IN_DATA_DIRECTORY };
+    case 'tablespace':
+      if (BUILT_IN_TABLESPACES.test(value)) return undefined;
+      return { what: 'TABLESPACE', instead: IN_DATA_DIRECTORY, refusal: sqlErrors.tablespaceMissing(value) };
+    default:
+      return undefined;
+  }
+}
+
+/** The columns that the statement defines or redefines. */
+export function columnsOf(statement: ddl.CreateTable | ddl.AlterTable): readonly ddl.ColumnDefinition[] {
+  if (statement.kind === 'create-table') return statement.columns;
+  return statement.actions.flatMap((action) =>
+    action.kind === 'add-column' || action.kind === 'modify-column' || action.kind === 'change-column'
+      ? [action.column]
+      : [],
+  );
+}
+
+/** The keys and constraints that the statement defines apart from its columns. */
+export function constraintsOf(statement: ddl.CreateTable | ddl.AlterTable): readonly ddl.TableConstraint[] {
+  if (statement.kind === 'create-table') return statement.constraints;
+  return statement.actions.flatMap((action) => (action.kind === 'add-constraint' ? [action.constraint] : []));
+}
+
+/** The options of the table and of its partitions. */
+export function optionsOf(statement: ddl.CreateTable | ddl.AlterTable): readonly ddl.TableOption[] {
+  const owners =
+    statement.kind === 'create-table' ? [statement] : statement.actions.filter((action) => action.kind === 'options');
+  const partitions = partitionsOf(statement).flatMap((partition) => [partition, ...partition.subpartitions]);
+  return [...owners, ...partitions].flatMap(({ options }) => options);
+}
+
+export function partitionsOf(statement: ddl.CreateTable | ddl.AlterTable): readonly ddl.PartitionDefinition[] {
+  if (statement.kind === 'create-table') return statement.partitioning?.definitions ?? [];
+  return statement.actions.flatMap((action) => {
+    switch (action.kind) {
+      case 'partition-by':
+        return action.partitioning.definitions;
+      case 'add-partition':
+        return action.definitions;
+      case 'reorganize-partition':
+        return action.into;
+      default:
+        return [];
+    }
+  });
+}

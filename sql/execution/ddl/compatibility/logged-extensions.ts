@@ -1,0 +1,75 @@
+/**
+ * Logs the table options that only Shoal has. They go into comments of a separate ALTER TABLE, which a restore and a Shoal
+ * replica execute, and which changes nothing on MySQL.
+ */
+
+import type { TableInfo } from '../../../../engine/index.ts';
+import type * as ddl from '../../../../parser/index.ts';
+import { quoteIdentifier, quoteString } from '../../../../parser/index.ts';
+import { columnarReplicasOf } from '../../../schema/catalog/columnar-replicas.ts';
+import { policyOf } from '../../../schema/placement/placed-table.ts';
+import type { QualifiedName } from '../ddl-context.ts';
+import { idCacheText, placementText, ttlText } from '../show-create.ts';
+import { changesTtl } from '../ttl-options.ts';
+
+const NUMERIC_OPTIONS: ReadonlySet<string> = new Set([
+  'auto_id_cache',
+  'shard_row_id_bits',
+  'pre_split_regions',
+  'auto_random_base',
+]);
+
+export function replicasText(count: number): string {
+  return ` /*T! , SET TIFLASH REPLICA ${count} */`;
+}
+
+function policyText(name: string | undefined, partition?: string): string {
+  const subject = partition === undefined ? '' : `, PARTITION ${quoteIdentifier(partition)} `;
+  return ` /*T![placement] ${subject}PLACEMENT POLICY=${name === undefined ? 'DEFAULT' : quoteIdentifier(name)} */`;
+}
+
+/** Returns the clauses for the options that `showCreateTable` leaves out. */
+export function extensionsOf(table: TableInfo): string {
+  const replicas = columnarReplicasOf(table);
+  const placed = table.partitioning?.partitions.filter((partition) => policyOf(partition) !== undefined) ?? [];
+  return [
+    idCacheText(table),
+    placementText(policyOf(table)),
+    ttlText(table),
+    replicas === 0 ? '' : replicasText(replicas),
+    ...placed.map((partition) => policyText(policyOf(partition), partition.name)),
+  ].join('');
+}
+
+/** Returns the clauses for the options that the actions set. `table` is their result. */
+export function changedExtensions(actions: readonly ddl.AlterTableAction[], table: TableInfo): string {
+  const options = actions.flatMap((action) => (action.kind === 'options' ? action.options : []));
+  return [
+    ...options.map((option) => {
+      if (option.kind === 'placement-policy') return policyText(policyOf(table));
+      const isNumeric =
+        option.kind === 'other' && NUMERIC_OPTIONS.has(option.name) && /^\d+$/.test(String(option.value));
+      return isNumeric ? ` /*T! ${option.name.toUpperCase()}=${option.value} */` : '';
+    }),
+    actions.some(changesTtl) ? ttlText(table) || ' /*T![ttl] , REMOVE TTL */' : '',
+    ...actions.map((action) => {
+      if (action.kind === 'partition-placement') return policyText(action.policy.name, action.partition.name);
+      return action.kind === 'set-tiflash-replica' ? replicasText(action.count) : '';
+    }),
+  ].join('');
+}
+
+/**
+ * Returns the ALTER TABLE for the clauses, if there are any. It repeats the table's comment, because the binlog omits an
+ * ALTER TABLE that has only extensions.
+ */
+export function extensionStatements(
+  { database, name }: QualifiedName,
+  table: TableInfo,
+  clauses: string,
+  hasBackslashEscapes = true,
+): readonly string[] {
+  if (clauses === '') return [];
+  const comment = hasBackslashEscapes ? quoteString(table.comment) : `'${table.comment.replaceAll("'", "''")}'`;
+  return [`ALTER TABLE ${quoteIdentifier(database)}.${quoteIdentifier(name)} COMMENT=${comment}${clauses}`];
+}

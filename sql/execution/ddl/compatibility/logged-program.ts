@@ -1,0 +1,75 @@
+/** Normalizes the definitions of events for the binlog, and reports views and programs that a MySQL replica cannot create. */
+
+import { type SqlError, sqlErrors } from '../../../../engine/index.ts';
+import type * as ast from '../../../../parser/index.ts';
+import { DefinitionEditor, isLiteralKind } from '../../../../parser/index.ts';
+import { nodesOf } from '../../../planning/binder/ast-walk.ts';
+import { reportUnreplicable } from '../../../statement/compatibility.ts';
+import type { EventInfo } from '../../../statement/program-info.ts';
+import type { DdlContext } from '../ddl-context.ts';
+import { localText } from '../program-text.ts';
+
+/** A replica knows the statement's time and time zone, but no variables. */
+function isSameOnReplica(expression: ast.Expression): boolean {
+  return [...nodesOf(expression)].every((node) => {
+    const { kind } = node;
+    if (kind === 'call') return (node as ast.FunctionCall).name === 'now';
+    return kind === undefined || isLiteralKind(kind) || kind === 'binary' || kind === 'date-arithmetic';
+  });
+}
+
+/** Logs the computed schedule instead of expressions that a replica cannot evaluate, and the definer of ALTER EVENT. */
+export function logEvent({ job, statement }: DdlContext, event: EventInfo, definer: string): void {
+  if (job === undefined) return;
+  const { sqlMode, timeZone } = statement.evaluation;
+  const editor = new DefinitionEditor(job.query, sqlMode);
+  const node = editor.statement as ast.CreateProgram | ast.AlterProgram;
+  const { schedule } = (node.kind === 'create-program' ? node.definition : node.changes) as ast.EventDefinition;
+  const fix = (expression: ast.Expression | undefined, text: string): void => {
+    if (expression !== undefined && !isSameOnReplica(expression)) editor.replace(expression, `'${text}'`);
+  };
+  if (schedule?.kind === 'at') fix(schedule.at, localText(event.at ?? 0, timeZone));
+  if (schedule?.kind === 'every') {
+    fix(schedule.amount, event.every?.amount.replace(/['\\]/g, ' ') ?? '');
+    fix(schedule.starts, localText(event.starts ?? 0, timeZone));
+    fix(schedule.ends, localText(event.ends ?? 0, timeZone));
+  }
+  const invoker = node.kind === 'alter-program' ? definer : undefined;
+  if (editor.isEdited || invoker !== undefined)
+    job.logAs({ statements: [editor.isEdited ? editor.toString() : job.query], invoker });
+}
+
+/** Reports a view or stored program whose body a MySQL replica would reject. */
+export function checkBodyForReplicas({ job, statement }: DdlContext): void {
+  if (job === undefined) return;
+  const { statement: node, firstExtension } = new DefinitionEditor(job.query, statement.evaluation.sqlMode);
+  const refusal = firstExtension === undefined ? queryRefusal(node) : sqlErrors.syntaxOfShoalOnly(firstExtension);
+  if (refusal !== undefined) reportUnreplicable(statement, refusal);
+}
+
+function extensionOf(node: { readonly kind?: unknown }): string | undefined {
+  if (node.kind === 'join' && (node as ast.Join).type === 'full') return 'FULL OUTER JOIN';
+  if (node.kind !== 'select') return undefined;
+  const { groupBy, qualify } = node as ast.Select;
+  if (qualify !== undefined) return 'QUALIFY';
+  if (groupBy?.sets !== undefined) return 'GROUPING SETS';
+  return groupBy?.items.some(({ descending }) => descending) === true ? 'DESC' : undefined;
+}
+
+function queryRefusal(root: ast.Statement): SqlError | undefined {
+  for (const node of nodesOf(root)) {
+    const extension = extensionOf(node);
+    if (extension !== undefined) return sqlErrors.syntaxOfShoalOnly(extension);
+    // MySQL finds the following only when it resolves a query, which it does not do for the body of a program.
+    if (root.kind !== 'create-view') continue;
+    if ((node.kind === 'in-subquery' || node.kind === 'quantified') && (node as ast.InSubquery).query.limit)
+      return sqlErrors.notSupportedYet('LIMIT & IN/ALL/ANY/SOME subquery');
+    if (node.kind !== 'aggregate') continue;
+    const { name, distinct, over } = node as ast.AggregateFunction;
+    if (name.startsWith('approx_')) return sqlErrors.spDoesNotExist('FUNCTION', name);
+    if (over !== undefined && name === 'group_concat')
+      return sqlErrors.notSupportedYet('group_concat as window function');
+    if (over !== undefined && distinct) return sqlErrors.notSupportedYet('<window function>(DISTINCT ..)');
+  }
+  return undefined;
+}

@@ -1,0 +1,347 @@
+/**
+ * Normalizes CREATE and ALTER of tables and databases for the binlog, so that a MySQL 8.0 replica can run them with the same
+ * result. A statement that needs no change is logged as it was written.
+ */
+
+import type { ColumnInfo, TableInfo } from '../../../../engine/index.ts';
+import type * as ddl from '../../../../parser/index.ts';
+import { DefinitionEditor, quoteIdentifier } from '../../../../parser/index.ts';
+import { nodesOf } from '../../../planning/binder/ast-walk.ts';
+import { bindRowExpression } from '../../../planning/binder/table-expression.ts';
+import type { JobRecorder } from '../../../schema/catalog/job-recorder.ts';
+import { valueText } from '../../../schema/partition/partition-value.ts';
+import { hasZonedDefault, tableInZone } from '../../../schema/table/zoned-default.ts';
+import { type DdlContext, evaluateConstant, type QualifiedName } from '../ddl-context.ts';
+import { withReferencedColumns } from '../foreign-key.ts';
+import { autoRandomText, columnLine, defaultParts, foreignKeyClause, showCreateTable } from '../show-create.ts';
+import { engineOf, isShownOption } from '../table-options.ts';
+import { keepGeneratedKeyFirst } from './generated-key.ts';
+import { columnsOf, constraintsOf, optionsOf, partitionsOf } from './ignored-clauses.ts';
+import { instantChangesOf, mayBeInstant } from './instant-columns.ts';
+import { changedExtensions, extensionStatements, extensionsOf, replicasText } from './logged-extensions.ts';
+import { copiesForeignKeyColumn, hasTimestamps, mysqlCopiesRows, withMysqlDefaults } from './mysql-copies.ts';
+import { checksOldDates, dependsOnClock, fillsRowsDifferently, hasUnsafeDefault } from './row-differences.ts';
+
+/** Actions that mean nothing to MySQL, or that it refuses where Shoal ignores them. */
+const UNLOGGED_ACTIONS: ReadonlySet<ddl.AlterTableAction['kind']> = new Set([
+  'set-tiflash-replica',
+  'partition-placement',
+  'remove-ttl',
+  'validation',
+  'other',
+]);
+
+/** Shoal does not store these, so a replica that did would show another definition. */
+const UNLOGGED_COLUMN_OPTIONS: ReadonlySet<ddl.ColumnOption['kind']> = new Set([
+  'column-format',
+  'storage',
+  'engine-attribute',
+  // MySQL 8.0 ignores REFERENCES in a column definition. The foreign key is logged as a constraint instead.
+  'references',
+]);
+
+function editorOf({ statement }: DdlContext, job: JobRecorder): DefinitionEditor {
+  return new DefinitionEditor(job.query, statement.evaluation.sqlMode);
+}
+
+function nameText({ database, name }: QualifiedName): string {
+  return `${quoteIdentifier(database)}.${quoteIdentifier(name)}`;
+}
+
+function isLoggedOption(option: ddl.TableOption): boolean {
+  if (option.kind !== 'other') return option.kind !== 'ttl' && option.kind !== 'placement-policy';
+  return isShownOption(option.name) || (option.name === 'encryption' && String(option.value).toUpperCase() === 'N');
+}
+
+/** Without parentheses, MySQL takes only plain literals and CURRENT_TIMESTAMP as defaults. */
+function isMysqlDefault({
+  value,
+  parenthesised,
+}: Pick<Extract<ddl.ColumnOption, { kind: 'default' }>, 'value' | 'parenthesised'>): boolean {
+  return parenthesised || (value.kind === 'call' ? value.name === 'now' : value.kind !== 'temporal');
+}
+
+function columnNamed(table: TableInfo, { name }: ddl.Identifier): ColumnInfo | undefined {
+  return table.columns.find((column) => column.name.toLowerCase() === name.toLowerCase());
+}
+
+function editOptions(editor: DefinitionEditor, node: ddl.CreateTable | ddl.AlterTable, table: TableInfo): void {
+  const engine = `ENGINE=${engineOf(table)}`;
+  editor.replace('obsolete-engine', engine);
+  for (const option of optionsOf(node)) if (!isLoggedOption(option)) editor.omit(option);
+  nameReferencedColumns(editor, node, table);
+  for (const { name, options } of columnsOf(node)) {
+    const column = columnNamed(table, name);
+    for (const option of options) {
+      if (UNLOGGED_COLUMN_OPTIONS.has(option.kind)) editor.omit(option);
+      // MySQL skips the comment, and a point-in-time restore executes it.
+      if (option.kind === 'auto-random' && column?.autoRandom === undefined) editor.omit(option);
+      if (option.kind === 'auto-random' && column?.autoRandom !== undefined && !option.isInComment)
+        editor.replace(option, autoRandomText(column.autoRandom));
+      if (option.kind === 'default' && !isMysqlDefault(option))
+        editor.replace(option, column === undefined ? '' : defaultParts(column).join(' '));
+    }
+  }
+}
+
+/** MySQL 8.0 does not take the parent's primary key for a missing list of columns. */
+function nameReferencedColumns(
+  editor: DefinitionEditor,
+  node: ddl.CreateTable | ddl.AlterTable,
+  table: TableInfo,
+): void {
+  for (const constraint of constraintsOf(node)) {
+    if (constraint.kind !== 'foreign-key' || constraint.references.columns.length > 0) continue;
+    const own = constraint.columns.map(({ name }) => name.toLowerCase()).join();
+    const parent = constraint.references.table;
+    const key = table.foreignKeys.find(
+      ({ columns, referencedTable }) => referencedTable === parent.name.name && columns.join().toLowerCase() === own,
+    );
+    editor.append(parent, `(${key?.referencedColumns.map(quoteIdentifier).join(', ') ?? ''})`);
+  }
+}
+
+/** Returns the session's sql_mode without the modes that match, or undefined if it has none of them. */
+function sqlModeWithout({ statement }: DdlContext, unwanted: RegExp): string | undefined {
+  const modes = String(statement.variable('sql_mode').value).split(',');
+  const kept = modes.filter((mode) => !unwanted.test(mode));
+  return kept.length < modes.length ? kept.join(',') : undefined;
+}
+
+/** These functions give a partition bound the same value in every session. */
+const CALENDAR_FUNCTIONS: ReadonlySet<string> = new Set(['to_days', 'to_seconds', 'year']);
+
+/** Replaces partition bounds that may depend on the session, such as UNIX_TIMESTAMP('…'), by their values. */
+function evaluateBounds(context: DdlContext, editor: DefinitionEditor, node: ddl.CreateTable | ddl.AlterTable): void {
+  const literalOf = (expression: ddl.Expression): string => {
+    if (expression.kind === 'row') return `(${expression.items.map(literalOf).join(', ')})`;
+    const bound = bindRowExpression(expression, '', [], context.environment);
+    return valueText(evaluateConstant(context, bound), bound.type);
+  };
+  for (const { values } of partitionsOf(node)) {
+    for (const value of values?.values ?? []) {
+      const calls = [...nodesOf(value)].filter((part): part is ddl.FunctionCall => part.kind === 'call');
+      if (typeof value !== 'string' && calls.some(({ name }) => !CALENDAR_FUNCTIONS.has(name)))
+        editor.replace(value, literalOf(value));
+    }
+  }
+}
+
+const ZERO_DATE_MODES = /^(NO_ZERO_(IN_)?DATE|TRADITIONAL)$/;
+
+/** MySQL has no ALTER DATABASE … SET TIFLASH REPLICA, so it is logged table by table. */
+export function logColumnarReplicas(
+  { job }: DdlContext,
+  database: string,
+  tables: readonly TableInfo[],
+  count: number,
+): void {
+  const statements = tables.flatMap((table) =>
+    extensionStatements({ database, name: table.name }, table, replicasText(count)),
+  );
+  job?.logAs({ statements, sqlMode: '' });
+}
+
+export function logDatabaseChange(context: DdlContext): void {
+  const { job } = context;
+  if (job === undefined) return;
+  const editor = editorOf(context, job);
+  const { kind, options } = editor.statement as ddl.CreateDatabase | ddl.AlterDatabase;
+  if (options.encryption === true) editor.omit('encryption');
+  editor.omit('read-only');
+  const policy = options.placementPolicy;
+  // Without the policy that MySQL skips as a comment, ALTER DATABASE might have no option left.
+  if (policy !== undefined && (!policy.isInComment || kind === 'alter-database')) editor.omit(policy);
+  if (!editor.isEdited) return;
+  const isEmpty = kind === 'alter-database' && (options.charset ?? options.collation) === undefined;
+  job.logAs({ statements: isEmpty ? [] : [editor.toString()] });
+}
+
+/** `table` is the new table, or the one that IF NOT EXISTS found. */
+export function logCreatedTable(context: DdlContext, database: string, table: TableInfo): void {
+  const { job } = context;
+  if (job === undefined) return;
+  const editor = editorOf(context, job);
+  const node = editor.statement;
+  if (node.kind !== 'create-table') return;
+  editOptions(editor, node, table);
+  evaluateBounds(context, editor, node);
+  const hasRows = node.as !== undefined || context.loadRows !== undefined;
+  // SHOW CREATE TABLE escapes with backslashes.
+  const sqlMode = sqlModeWithout(context, /^NO_BACKSLASH_ESCAPES$/);
+  if (!editor.isEdited && (!hasRows || (fitsOneTransaction(table) && sqlMode === undefined))) return;
+  if (table.view !== undefined) {
+    job.logAs({ statements: [] });
+    return;
+  }
+  const local = tableInZone(table, context.statement.evaluation.timeZone);
+  const shown = showCreateTable(database, local, BigInt(table.autoIncrementStart));
+  const name = node.table.schema === undefined ? quoteIdentifier(table.name) : nameText({ database, name: table.name });
+  const head = `CREATE TABLE ${node.ifNotExists ? 'IF NOT EXISTS ' : ''}${name}`;
+  job.logAs({
+    statements: [
+      head + shown.slice(`CREATE TABLE ${quoteIdentifier(table.name)}`.length),
+      ...extensionStatements({ database, name: table.name }, table, extensionsOf(table)),
+    ],
+    hasRows,
+    sqlMode,
+  });
+}
+
+/** Whether CREATE TABLE … SELECT can be logged as CREATE TABLE … START TRANSACTION, which carries only part of a definition. */
+function fitsOneTransaction(table: TableInfo): boolean {
+  return (
+    engineOf(table) === 'InnoDB' &&
+    table.partitioning === undefined &&
+    table.foreignKeys.length === 0 &&
+    table.shardRowIdBits === undefined &&
+    table.preSplitRegions === undefined &&
+    !table.columns.some(hasZonedDefault) &&
+    !Object.keys(table.options).some(isShownOption)
+  );
+}
+
+export interface AlteredTable {
+  readonly place: QualifiedName;
+  /** The table's name after the statement. */
+  readonly target: QualifiedName;
+  readonly before: TableInfo;
+  readonly after: TableInfo;
+  /** The positions of the actions that did nothing because of IF EXISTS or IF NOT EXISTS. */
+  readonly skipped: ReadonlySet<number>;
+  /** What is known of the existing rows: they get new AUTO_INCREMENT values, there are none, or none has a zero date. */
+  readonly rows?: 'numbered' | 'none' | 'without-zero-dates' | undefined;
+}
+
+/** Normalizes ALTER TABLE, CREATE INDEX and DROP INDEX. It may be called again when more is known about the rows. */
+export function logAlteredTable(context: DdlContext, change: AlteredTable): void {
+  const { job } = context;
+  if (job === undefined) return;
+  const { place, before, skipped, rows } = change;
+  const after = withResolvedKeys(context, change.after);
+  const editor = editorOf(context, job);
+  const node = editor.statement;
+  const actions = node.kind === 'alter-table' ? node.actions : [];
+  const isUnlogged = (action: ddl.AlterTableAction, i: number): boolean =>
+    skipped.has(i) ||
+    UNLOGGED_ACTIONS.has(action.kind) ||
+    (action.kind === 'options' && !action.options.some(isLoggedOption));
+  const hasBackslashEscapes = !context.statement.evaluation.sqlMode.noBackslashEscapes;
+  const extensions = extensionStatements(change.target, after, changedExtensions(actions, after), hasBackslashEscapes);
+  const isCovered = (action: ddl.AlterTableAction, i: number): boolean =>
+    isUnlogged(action, i) ||
+    (extensions.length > 0 &&
+      action.kind === 'options' &&
+      action.options.every((option) => option.kind === 'comment' || !isLoggedOption(option)));
+  if (actions.length === 0 ? skipped.size > 0 : actions.every(isCovered)) {
+    job.logAs({
+      statements: extensions,
+      sqlMode: checksOldDates(context, before, after, false) ? sqlModeWithout(context, ZERO_DATE_MODES) : undefined,
+    });
+    return;
+  }
+  editor.omit('lock');
+  const isInstant = node.kind === 'alter-table' && node.algorithm === 'instant' && mayBeInstant(node, before, after);
+  if (!isInstant && context.copiesAsMysql !== true) editor.omit('algorithm');
+  const following: string[] = [];
+  if (node.kind === 'alter-table') {
+    const logged = { ...node, actions: actions.filter((action, i) => !isUnlogged(action, i)) };
+    for (const action of actions.filter(isUnlogged)) editor.omit(action);
+    editOptions(editor, logged, after);
+    evaluateBounds(context, editor, logged);
+    if (before.columns[0]?.id === after.columns[0]?.id) keepGeneratedKeyFirst(editor, logged, before);
+    following.push(
+      ...editActions(editor, logged, { ...change, after }).map(
+        (text) => `ALTER TABLE ${nameText(change.target)} ${text}`,
+      ),
+    );
+  }
+  const hasRows = rows === 'numbered' || (rows !== 'none' && fillsRowsDifferently(context, before, after));
+  const usesClock = rows !== 'none' && dependsOnClock(before, after);
+  const text = editor.isEdited ? editor.toString() : job.query;
+  const statements = [...(hasRows ? [`TRUNCATE TABLE ${nameText(place)}`] : []), text, ...following, ...extensions];
+  const mayHaveZeros = rows !== 'none' && rows !== 'without-zero-dates';
+  const mayRefuseZeros =
+    context.statement.evaluation.sqlMode.strict && checksOldDates(context, before, after, mayHaveZeros);
+  const sqlMode = mayRefuseZeros ? sqlModeWithout(context, ZERO_DATE_MODES) : undefined;
+  const { copiesAsMysql } = context;
+  const prefersUtc =
+    (rows !== 'none' && hasTimestamps(before) && mysqlCopiesRows(context, before, after)) ||
+    withMysqlDefaults(context, before, after) !== after;
+  const skipsForeignKeys = copiesForeignKeyColumn(context, place.database, before, after);
+  const isAsWritten =
+    !editor.isEdited &&
+    !skipsForeignKeys &&
+    !prefersUtc &&
+    copiesAsMysql !== true &&
+    !hasRows &&
+    !usesClock &&
+    sqlMode === undefined;
+  job.logAs(
+    isAsWritten ? undefined : { statements, hasRows, usesClock, prefersUtc, copiesAsMysql, skipsForeignKeys, sqlMode },
+  );
+}
+
+/** New foreign keys that name no columns of their parent get them only when the change is committed. */
+function withResolvedKeys({ catalog }: DdlContext, table: TableInfo): TableInfo {
+  const foreignKeys = table.foreignKeys.map((key) => {
+    const parent = catalog.snapshot().table(key.referencedDatabase, key.referencedTable);
+    return parent === undefined ? key : withReferencedColumns(key, parent.id === table.id ? table : parent);
+  });
+  return { ...table, foreignKeys };
+}
+
+/** Edits the actions, and returns those that must follow as separate statements. */
+function editActions(editor: DefinitionEditor, node: ddl.AlterTable, change: AlteredTable): readonly string[] {
+  const { before, after, target } = change;
+  const following = node.actions.flatMap((action) => {
+    if (action.kind === 'add-column') return editAddedColumn(editor, action.column, after);
+    if (action.kind !== 'set-default') return [];
+    const column = columnNamed(after, action.column);
+    const isPlain = action.parenthesised || (isMysqlDefault(action) && action.value.kind !== 'call');
+    // Outside strict mode Shoal ignores DEFAULT '' of a TEXT column, which MySQL refuses here.
+    const isAccepted = isPlain && column?.default.kind !== 'none';
+    if (column !== undefined && !isAccepted) editor.replace(action, `MODIFY ${columnLine(after, column)}`);
+    return [];
+  });
+  const referring = columnsOf(node).filter(({ options }) => options.some(({ kind }) => kind === 'references'));
+  for (const key of after.foreignKeys) {
+    const isInline = key.columns.length === 1 && referring.some(({ name }) => name.name === key.columns[0]);
+    if (isInline && before.foreignKeys.every(({ name }) => name !== key.name))
+      following.push(`ADD ${foreignKeyClause(target.database, key)}`);
+  }
+  // InnoDB builds one full-text index at a time, unless it copies the table.
+  const fullText = after.indexes.filter(({ id, kind }) => kind === 'fulltext' && id >= before.nextIndexId);
+  if (fullText.length > 1) editor.append('altered-table', 'ALGORITHM=COPY,');
+  return following;
+}
+
+/** MySQL refuses to add a column with a default such as UUID() (1674), but lets an existing column have it. */
+function editAddedColumn(
+  editor: DefinitionEditor,
+  { name, options }: ddl.ColumnDefinition,
+  after: TableInfo,
+): string[] {
+  const column = columnNamed(after, name);
+  if (column === undefined || !hasUnsafeDefault(column)) return [];
+  for (const option of options) if (option.kind === 'default') editor.replace(option, '');
+  return [`ALTER COLUMN ${quoteIdentifier(column.name)} SET ${defaultParts(column).join(' ')}`];
+}
+
+/** Normalizes partition management statements. `exchanged` holds the two tables of EXCHANGE PARTITION. */
+export function logPartitionChange(
+  context: DdlContext,
+  table: TableInfo,
+  exchanged: readonly { readonly place: QualifiedName; readonly table: TableInfo }[] = [],
+): void {
+  const { job } = context;
+  if (job === undefined) return;
+  const editor = editorOf(context, job);
+  editor.omit('algorithm');
+  editor.omit('lock');
+  editOptions(editor, editor.statement as ddl.AlterTable, table);
+  evaluateBounds(context, editor, editor.statement as ddl.AlterTable);
+  const rebuilt = exchanged.filter((each) => instantChangesOf(each.table) > 0);
+  if (!editor.isEdited && rebuilt.length === 0) return;
+  job.logAs({ statements: [...rebuilt.map(({ place }) => `ALTER TABLE ${nameText(place)} FORCE`), editor.toString()] });
+}

@@ -1,0 +1,149 @@
+/**
+ * Predicts whether MySQL alters a table by copying it. Every row then passes through the session's sql_mode and time
+ * zone. That recomputes the stored generated columns, and moves a TIMESTAMP in a repeated hour to the first occurrence
+ * of its local time.
+ */
+
+import { type ColumnInfo, type TableInfo, timestampFromUtc, timestampToUtc } from '../../../../engine/index.ts';
+import type * as ddl from '../../../../parser/index.ts';
+import { hasZoneDependentRules } from '../../../schema/table/zone-dependence.ts';
+import { unverifiedChecks } from '../column-dependents.ts';
+import type { DdlContext } from '../ddl-context.ts';
+import { foreignKeyChecks } from '../reference-check.ts';
+import { isSameType, isVolatileDefault, sameStoredFormat } from '../stored-form.ts';
+import { engineOf } from '../table-options.ts';
+import { addedColumns, keptColumns } from './table-checks.ts';
+
+/** Returns whether the new columns or partitions make MySQL copy the table. ALTER TABLE then reports a row count. */
+export function isCopyInMysql(before: TableInfo, after: TableInfo): boolean {
+  const changesType = ([old, column]: readonly [ColumnInfo, ColumnInfo]): boolean =>
+    old.type.name !== column.type.name ||
+    !sameStoredFormat(old.type, column.type) ||
+    (column.autoIncrement && !old.autoIncrement);
+  return (
+    partitionNames(before) !== partitionNames(after) ||
+    addedColumns(before, after).some(({ generated }) => generated?.stored === true) ||
+    copiesForVirtualColumn(before, after) ||
+    keptColumns(before, after).some(changesType)
+  );
+}
+
+/** Describes the partitioning without its ids, which differ in a copy. */
+function partitionNames({ partitioning }: TableInfo): string {
+  if (partitioning === undefined) return '';
+  const { partitions, ...rules } = partitioning;
+  return JSON.stringify([rules, partitions.map(({ name, values }) => [name, values])]);
+}
+
+function isVirtual({ generated }: ColumnInfo): boolean {
+  return generated?.stored === false;
+}
+
+/**
+ * InnoDB adds a virtual column in place only after the existing ones, among which those of index expressions come last.
+ * The same statement may add indexes only if they are not unique and the table is not partitioned.
+ */
+function copiesForVirtualColumn(before: TableInfo, after: TableInfo): boolean {
+  const added = addedColumns(before, after).filter(isVirtual);
+  if (added.length === 0) return false;
+  const indexes = after.indexes.filter(({ id }) => id >= before.nextIndexId);
+  if (indexes.some(({ unique }) => unique || after.partitioning !== undefined)) return true;
+  const kept = keptColumns(before, after).flatMap(([, column]) => (isVirtual(column) ? [column] : []));
+  return added.some(
+    ({ isIndexExpression, offset }) =>
+      isIndexExpression !== true && kept.some((other) => other.isIndexExpression === true || other.offset > offset),
+  );
+}
+
+/** Extends `isCopyInMysql` by MySQL's other reasons for a copy. */
+export function mysqlCopiesRows(context: DdlContext, before: TableInfo, after: TableInfo): boolean {
+  const hasKey = ({ indexes }: TableInfo): boolean => indexes.some(({ primary }) => primary);
+  const hasLongLength = ({ type }: ColumnInfo): boolean => type.length * type.charset.maxBytes > 255;
+  const isRewritten = ([old, column]: readonly [ColumnInfo, ColumnInfo]): boolean =>
+    old.generated?.text !== column.generated?.text ||
+    (old.type.nullable && !column.type.nullable && !context.statement.evaluation.sqlMode.strict) ||
+    (old.type.name.startsWith('var')
+      ? hasLongLength(old) !== hasLongLength(column)
+      : old.type.name === 'char' && old.type.length !== column.type.length);
+  return (
+    isCopyInMysql(before, after) ||
+    engineOf(before) !== engineOf(after) ||
+    unverifiedChecks(before, after).length > 0 ||
+    (after.foreignKeys.length > before.foreignKeys.length && foreignKeyChecks(context)) ||
+    (hasKey(before) && !hasKey(after)) ||
+    addedColumns(before, after).some(isVolatileDefault) ||
+    keptColumns(before, after).some(isRewritten)
+  );
+}
+
+/** Extends `mysqlCopiesRows` by the changes that make MySQL copy some tables but not others. */
+export function mysqlMayCopy(context: DdlContext, before: TableInfo, after: TableInfo): boolean {
+  const movesColumns = before.columns.some(({ id }, offset) => after.columns[offset]?.id !== id);
+  return (
+    // Some CHECKs make MySQL copy the table even for RENAME COLUMN.
+    after.checks.length > 0 ||
+    after.foreignKeys.length > before.foreignKeys.length ||
+    (movesColumns && before.columns.some(({ generated }) => generated !== undefined)) ||
+    // So do some combinations of a new virtual column with other changes.
+    addedColumns(before, after).some(isVirtual) ||
+    mysqlCopiesRows(context, before, after)
+  );
+}
+
+/** With foreign key checks on, MySQL refuses a copy that changes the type of a column of a foreign key (1832, 1833). */
+export function copiesForeignKeyColumn(
+  context: DdlContext,
+  database: string,
+  before: TableInfo,
+  after: TableInfo,
+): boolean {
+  if (!foreignKeyChecks(context) || !mysqlCopiesRows(context, before, after)) return false;
+  const referenced = context.catalog
+    .snapshot()
+    .referencing(database, before.name)
+    .flatMap(({ table }) => table.foreignKeys)
+    .flatMap((key) => (key.referencedTable === before.name ? key.referencedColumns : []));
+  const names = [...referenced, ...before.foreignKeys.flatMap(({ columns }) => columns)].map((name) =>
+    name.toLowerCase(),
+  );
+  return keptColumns(before, after).some(
+    ([old, { type }]) => names.includes(old.name.toLowerCase()) && !isSameType(old.type, type),
+  );
+}
+
+export function hasTimestamps({ columns }: TableInfo): boolean {
+  return columns.some(({ type }) => type.name === 'timestamp');
+}
+
+/** Returns whether a source's copy may have changed values, so that the replica must copy the table in the same way. */
+export function followsMysqlCopy(
+  context: DdlContext,
+  { algorithm }: ddl.AlterTable,
+  before: TableInfo,
+  after: TableInfo,
+): boolean {
+  const { replicatedStep, evaluation } = context.statement;
+  if (replicatedStep?.mayBeMysqlCopy !== true || algorithm === 'instant' || algorithm === 'inplace') return false;
+  const mayChange = hasZoneDependentRules(after) || (hasTimestamps(before) && !evaluation.timeZone.isFixed);
+  return (
+    mayChange && (algorithm === 'copy' || engineOf(before) !== 'InnoDB' || mysqlCopiesRows(context, before, after))
+  );
+}
+
+/**
+ * Every ALTER TABLE of MySQL passes the defaults through the session's time zone, which moves one in a repeated hour to
+ * its first occurrence. Returns the table with the defaults that MySQL would keep, or the same object if none moves.
+ */
+export function withMysqlDefaults({ statement }: DdlContext, before: TableInfo, after: TableInfo): TableInfo {
+  const { timeZone } = statement.evaluation;
+  const columns = after.columns.map((column): ColumnInfo => {
+    const given = column.default;
+    if (given.kind !== 'value' || given.utc === undefined || before.columns.every((old) => old.default !== given))
+      return column;
+    const local = timestampFromUtc(given.utc, timeZone);
+    if (local.repeatSeconds === 0) return column;
+    const value = local.firstOccurrence();
+    return { ...column, default: { ...given, value, utc: timestampToUtc(value, timeZone) } };
+  });
+  return columns.every((column, i) => column === after.columns[i]) ? after : { ...after, columns };
+}

@@ -1,0 +1,144 @@
+/** Rewrites a CREATE or ALTER TABLE from a MySQL or MariaDB source wherever Shoal would give it another meaning. */
+
+import type { TableInfo } from '../../../../engine/index.ts';
+import type * as ddl from '../../../../parser/index.ts';
+import { DefinitionEditor, type ParserMode, quoteIdentifier } from '../../../../parser/index.ts';
+import type { CatalogDatabase } from '../../../schema/catalog/catalog-snapshot.ts';
+import type { SourceServer } from '../../../statement/source-stream.ts';
+import { engineOf } from '../table-options.ts';
+import { keepGeneratedKeyFirst } from './generated-key.ts';
+import { columnsOf, constraintsOf, optionsOf } from './ignored-clauses.ts';
+
+export interface SourceRules {
+  readonly server: SourceServer;
+  /** explicit_defaults_for_timestamp. */
+  readonly hasExplicitDefaults: boolean;
+  /** The table's database on this server. */
+  readonly database: CatalogDatabase | undefined;
+}
+
+type TableStatement = ddl.CreateTable | ddl.AlterTable;
+
+/** The first versions in which REFERENCES in a column definition creates a foreign key. */
+const INLINE_REFERENCES = { mysql: 90_000, mariadb: 100_500, shoal: 0 };
+const GENERATED_KEYS = 80_030;
+/** MySQL may replace an engine that it does not know by InnoDB. */
+const WITHOUT_FOREIGN_KEYS = /^(myisam|aria|memory|heap|merge|mrg_myisam|csv|archive|blackhole)$/i;
+
+/** Returns undefined if the statement needs no change. */
+export function withMysqlMeaning(text: string, mode: ParserMode, rules: SourceRules): string | undefined {
+  const { server, database } = rules;
+  const editor = new DefinitionEditor(text, mode, { keepsExtensions: true });
+  const node = editor.statement as TableStatement;
+  const before = node.kind === 'alter-table' ? database?.tables.get(node.table.name.name) : undefined;
+  const engine = optionsOf(node).findLast((option) => option.kind === 'engine')?.name ?? (before && engineOf(before));
+  const hasForeignKeys = !WITHOUT_FOREIGN_KEYS.test(engine ?? '');
+  if (!hasForeignKeys) discardForeignKeys(editor, node, before);
+  if (!hasForeignKeys || server.version < INLINE_REFERENCES[server.product]) {
+    for (const option of columnsOf(node).flatMap(({ options }) => options))
+      if (option.kind === 'references') editor.omit(option);
+  }
+  if (!rules.hasExplicitDefaults) addTimestampAttributes(editor, node, before);
+  if (node.kind === 'alter-table' && before !== undefined && database !== undefined) {
+    if (server.product === 'mysql' && server.version >= GENERATED_KEYS) keepGeneratedKeyFirst(editor, node, before);
+    const { charset, collation } = database.info;
+    for (const action of node.actions) {
+      if (action.kind === 'convert-charset' && (action.charset ?? action.collation) === undefined)
+        editor.replace(action, `CONVERT TO CHARACTER SET ${charset} COLLATE ${collation}`);
+    }
+  }
+  return editor.isEdited ? editor.toString() : undefined;
+}
+
+function lowerName({ name }: { readonly name: string }): string {
+  return name.toLowerCase();
+}
+
+/** Of a foreign key, such engines keep only the index, unless another index starts with its columns. */
+function discardForeignKeys(editor: DefinitionEditor, node: TableStatement, before: TableInfo | undefined): void {
+  const actions = node.kind === 'alter-table' ? node.actions : [];
+  const indexed = indexedColumns(node, before);
+  for (const key of constraintsOf(node).filter((constraint) => constraint.kind === 'foreign-key')) {
+    const columns = key.columns.map(lowerName);
+    const name = key.name ?? key.indexName;
+    if (indexed.some((index) => columns.every((column, i) => index[i] === column)))
+      editor.omit(actions.find((action) => action.kind === 'add-constraint' && action.constraint === key) ?? key);
+    else
+      editor.replace(
+        key,
+        `KEY ${name === undefined ? '' : quoteIdentifier(name.name)} (${columns.map(quoteIdentifier).join(', ')})`,
+      );
+    indexed.push(columns);
+  }
+  if (before?.foreignKeys.length === 0)
+    for (const action of actions) if (action.kind === 'drop-foreign-key') editor.omit(action);
+}
+
+/** Returns the column names of each index. A prefix or an expression has none. */
+function indexedColumns(node: TableStatement, before: TableInfo | undefined): (string | undefined)[][] {
+  return [
+    ...(before?.indexes ?? []).map(({ columns }) =>
+      columns.map((part) =>
+        part.prefixLength < 0 ? before?.columns[part.columnOffset]?.name.toLowerCase() : undefined,
+      ),
+    ),
+    ...columnsOf(node)
+      .filter((column) => hasOption(column, 'primary-key', 'unique', 'serial-default'))
+      .map(({ name }) => [lowerName(name)]),
+    ...constraintsOf(node)
+      .filter((constraint) => constraint.kind === 'index')
+      .map(({ parts }) =>
+        parts.map((part) => (part.kind === 'column' && part.length === undefined ? lowerName(part.name) : undefined)),
+      ),
+  ];
+}
+
+function hasOption({ options }: ddl.ColumnDefinition, ...kinds: readonly ddl.ColumnOption['kind'][]): boolean {
+  return options.some(({ kind }) => kinds.includes(kind));
+}
+
+/**
+ * Without explicit defaults, a TIMESTAMP is NOT NULL unless it is declared NULL. The table's first one is then set to the
+ * current time by inserts and updates, and the others default to zero.
+ */
+function addTimestampAttributes(editor: DefinitionEditor, node: TableStatement, before: TableInfo | undefined): void {
+  const first = resultingColumns(node, before).find(({ isTimestamp }) => isTimestamp)?.name;
+  for (const column of columnsOf(node)) {
+    if (column.type.name !== 'timestamp' || hasOption(column, 'null')) continue;
+    const attributes = hasOption(column, 'not-null') ? [] : ['NOT NULL'];
+    if (!hasOption(column, 'default', 'generated')) {
+      const now = `CURRENT_TIMESTAMP(${column.type.length ?? 0})`;
+      const isAutomatic = lowerName(column.name) === first && !hasOption(column, 'on-update-now');
+      attributes.push(isAutomatic ? `DEFAULT ${now} ON UPDATE ${now}` : "DEFAULT '0000-00-00 00:00:00'");
+    }
+    if (attributes.length > 0) editor.append(column, attributes.join(' '));
+  }
+}
+
+interface PlacedColumn {
+  readonly name: string;
+  readonly isTimestamp: boolean;
+}
+
+/** Returns the table's columns in the order that they have after the statement. */
+function resultingColumns(node: TableStatement, before: TableInfo | undefined): readonly PlacedColumn[] {
+  const placed = (name: string, type: { readonly name: string }): PlacedColumn => ({
+    name: name.toLowerCase(),
+    isTimestamp: type.name === 'timestamp',
+  });
+  if (node.kind === 'create-table') return node.columns.map(({ name, type }) => placed(name.name, type));
+  const dropped = node.actions.flatMap((action) => (action.kind === 'drop-column' ? [lowerName(action.name)] : []));
+  const columns = (before?.columns ?? [])
+    .map(({ name, type }) => placed(name, type))
+    .filter(({ name }) => !dropped.includes(name));
+  const indexOf = (wanted: ddl.Identifier): number => columns.findIndex(({ name }) => name === lowerName(wanted));
+  for (const action of node.actions) {
+    if (!('position' in action)) continue;
+    const { column, position } = action;
+    const old = indexOf(action.kind === 'change-column' ? action.from : column.name);
+    if (old >= 0) columns.splice(old, 1);
+    const wanted = position && (position.kind === 'first' ? 0 : indexOf(position.column) + 1);
+    columns.splice(wanted ?? (old < 0 ? columns.length : old), 0, placed(column.name.name, column.type));
+  }
+  return columns;
+}

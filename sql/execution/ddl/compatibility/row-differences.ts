@@ -1,0 +1,191 @@
+/** Decides whether a MySQL replica that runs an ALTER TABLE computes the same values for existing rows as Shoal does. */
+
+import {
+  type ColumnInfo,
+  DateTime,
+  type Datum,
+  type FieldType,
+  type SqlError,
+  sqlErrors,
+  type TableInfo,
+} from '../../../../engine/index.ts';
+import { tableCodec } from '../../../schema/table/table-codec.ts';
+import { eachPage, scanRecords } from '../../../schema/table/table-scan.ts';
+import { hasZoneDependentRules } from '../../../schema/table/zone-dependence.ts';
+import { reportUnreplicable } from '../../../statement/compatibility.ts';
+import { columnsOfText } from '../column-dependents.ts';
+import type { DdlContext } from '../ddl-context.ts';
+import { isVolatileDefault, sameStoredFormat } from '../stored-form.ts';
+import { mysqlMayCopy } from './mysql-copies.ts';
+import { addedColumns, keptColumns } from './table-checks.ts';
+
+/** Functions whose results are random or depend on the server. */
+const UNSAFE_CALL = /\b(uuid|uuid_short|rand|random_bytes|sysdate|user|current_user|session_user|system_user)\(/i;
+const DEFAULT_DIVISION_DIGITS = 4;
+
+export function hasUnsafeDefault({ default: given }: ColumnInfo): boolean {
+  return given.kind === 'expression' && UNSAFE_CALL.test(given.text);
+}
+
+/** Returns whether a replica would compute different values. The table's rows are then logged after the statement. */
+export function fillsRowsDifferently({ statement }: DdlContext, before: TableInfo, after: TableInfo): boolean {
+  // The binlog does not carry div_precision_increment.
+  const dividesOtherwise = statement.variable('div_precision_increment').value !== DEFAULT_DIVISION_DIGITS;
+  const isQuotient = ({ default: given }: ColumnInfo): boolean =>
+    dividesOtherwise && given.kind === 'expression' && given.text.includes('/');
+  const isAddedDifferently = (column: ColumnInfo): boolean =>
+    hasUnsafeDefault(column) || isQuotient(column) || (column.type.geometry !== undefined && !column.type.nullable);
+  const isChangedDifferently = ([old, column]: readonly [ColumnInfo, ColumnInfo]): boolean => {
+    // A replica computes generated columns itself, whatever row events say.
+    if (column.generated !== undefined) return false;
+    const replacesNull = old.type.nullable && !column.type.nullable;
+    if (replacesNull && column.type.name === 'timestamp') return true;
+    if (replacesNull && !statement.evaluation.sqlMode.strict && /^(json|enum)$/.test(column.type.class)) return true;
+    return !sameStoredFormat(old.type, column.type) && !convertsAlike(old.type, column.type);
+  };
+  return addedColumns(before, after).some(isAddedDifferently) || keptColumns(before, after).some(isChangedDifferently);
+}
+
+type Family = 'exact' | 'real' | 'text' | 'bytes' | 'member' | 'date' | 'time' | 'json' | 'other';
+
+function familyOf(type: FieldType): Family {
+  if (type.name === 'bit' || type.name === 'year' || type.geometry !== undefined) return 'other';
+  switch (type.class) {
+    case 'int':
+    case 'decimal':
+      return 'exact';
+    case 'string':
+      return 'text';
+    case 'enum':
+    case 'set':
+      return 'member';
+    case 'datetime':
+      return 'date';
+    case 'null':
+      return 'other';
+    default:
+      return type.class;
+  }
+}
+
+/** The conversions that are known to agree with MySQL's. The `replica` suite checks them with random tables. */
+const ALIKE: Readonly<Record<Family, readonly Family[]>> = {
+  exact: ['exact', 'real', 'text'],
+  real: ['real', 'exact'],
+  text: ['text', 'bytes', 'member', 'json', 'exact'],
+  bytes: ['bytes', 'text'],
+  member: ['member', 'text'],
+  date: ['date', 'text'],
+  time: ['time', 'text'],
+  json: ['text'],
+  other: [],
+};
+
+function convertsAlike(from: FieldType, to: FieldType): boolean {
+  return ALIKE[familyOf(from)].includes(familyOf(to));
+}
+
+/** Whether new values depend on the session's time zone or on the statement's time, which the replica then has to know. */
+export function dependsOnClock(before: TableInfo, after: TableInfo): boolean {
+  return (
+    hasZoneDependentRules(after) ||
+    addedColumns(before, after).some(isVolatileDefault) ||
+    keptColumns(before, after).some(
+      ([{ type: old }, { type }]) =>
+        (old.name === 'timestamp') !== (type.name === 'timestamp') ||
+        (old.nullable && !type.nullable && type.name === 'timestamp'),
+    )
+  );
+}
+
+/**
+ * Whether MySQL may refuse the change for zero dates that were there before and that Shoal leaves alone. MySQL checks every
+ * default in each ALTER TABLE, and every value when it copies the table.
+ */
+export function checksOldDates(
+  context: DdlContext,
+  before: TableInfo,
+  after: TableInfo,
+  mayHaveZeros: boolean,
+): boolean {
+  const dates = keptColumns(before, after).filter(([, { type }]) => type.class === 'datetime');
+  const hasZeroDefault = dates.some(([, { default: given }]) => given.kind === 'value' && isZeroDate(given.value));
+  return hasZeroDefault || (mayHaveZeros && dates.length > 0 && mysqlMayCopy(context, before, after));
+}
+
+/**
+ * A replica can copy zero dates only in a lenient sql_mode, in which it may generate other values from them. Reports such a
+ * change with the error that MySQL raises for it.
+ */
+export async function checkGeneratedFromZeroDates(
+  context: DdlContext,
+  before: TableInfo,
+  after: TableInfo,
+): Promise<void> {
+  const { statement, job } = context;
+  const { strict, noZeroDate } = statement.evaluation.sqlMode;
+  if (job === undefined || !strict || !noZeroDate || !mysqlMayCopy(context, before, after)) return;
+  const read = new Set(after.columns.flatMap(({ generated }) => (generated ? [...columnsOfText(generated.text)] : [])));
+  const dates = keptColumns(before, after).filter(
+    ([old, { name }]) => old.type.class === 'datetime' && read.has(name.toLowerCase()),
+  );
+  if (dates.length === 0) return;
+  const rows = await firstDates(
+    context,
+    before,
+    dates.map(([old]) => old),
+  );
+  for (const [position, row] of rows.entries()) {
+    const value = row.find(isZeroDate);
+    const [old, column] = dates[row.findIndex(isZeroDate)] ?? [];
+    if (value === undefined || old === undefined || column === undefined) continue;
+    reportUnreplicable(statement, zeroDateError({ name: column.name, type: old.type }, value, position + 1));
+    return;
+  }
+}
+
+/** Returns the error 1292 that MySQL raises when it copies a zero date in a strict sql_mode. */
+export function zeroDateError(
+  { name, type }: Pick<ColumnInfo, 'name' | 'type'>,
+  value: DateTime,
+  row: number,
+): SqlError {
+  return type.name === 'date'
+    ? sqlErrors.incorrectTemporalForColumn('date', value.toDateString(), name, row)
+    : sqlErrors.incorrectTemporalForColumn('datetime', value.toString(type.scale), name, row);
+}
+
+function isZeroDate(value: Datum): value is DateTime {
+  return value instanceof DateTime && value.hasZeroPart;
+}
+
+const MAX_INSPECTED_ROWS = 1000;
+
+/**
+ * Inspects the rows of a small table, so that its DDL can be logged unchanged where possible. The table must have no
+ * writers.
+ */
+export async function inspectRows(
+  context: DdlContext,
+  table: TableInfo,
+): Promise<'none' | 'without-zero-dates' | undefined> {
+  const rows = await firstDates(context, table, table.columns);
+  if (rows.length === 0) return 'none';
+  return rows.length >= MAX_INSPECTED_ROWS || rows.flat().some(isZeroDate) ? undefined : 'without-zero-dates';
+}
+
+/** Reads those of the columns that hold dates from the first rows of the table. */
+async function firstDates(
+  { catalog: { storage }, statement: { evaluation } }: DdlContext,
+  table: TableInfo,
+  columns: readonly ColumnInfo[],
+): Promise<readonly (readonly Datum[])[]> {
+  const codec = tableCodec(table);
+  const decoder = codec.decoder(columns.flatMap(({ type, offset }) => (type.class === 'datetime' ? [offset] : [])));
+  const scanner = scanRecords(storage.snapshot(await storage.currentTs()), table, { limit: MAX_INSPECTED_ROWS });
+  const rows: (readonly Datum[])[] = [];
+  await eachPage(scanner, evaluation, (page) => {
+    for (const { key, value } of page) rows.push(decoder.decode(codec.handleOf(key), value, evaluation.timeZone));
+  });
+  return rows;
+}

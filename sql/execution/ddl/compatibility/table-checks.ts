@@ -1,0 +1,147 @@
+/**
+ * Reports a CREATE or ALTER TABLE whose resulting table MySQL 8.0 would reject, because the statement would stop
+ * replication to a MySQL replica.
+ */
+
+import { type ColumnInfo, type SqlError, sqlErrors, type TableInfo } from '../../../../engine/index.ts';
+import type * as ddl from '../../../../parser/index.ts';
+import {
+  isStrictlyCompatible,
+  reportUnreplicable,
+  warnOfIgnored,
+  warnOfUnreplicable,
+} from '../../../statement/compatibility.ts';
+import type { DdlContext } from '../ddl-context.ts';
+import { engineOf } from '../table-options.ts';
+import { isVirtual, mysqlRefusal } from './mysql-limits.ts';
+
+/**
+ * Returns the table to store. `before` is the table that it replaces. Temporary tables, which have no job, never reach a
+ * replica.
+ */
+export function checkedForReplicas(
+  context: DdlContext,
+  database: string,
+  table: TableInfo,
+  before?: TableInfo,
+): TableInfo {
+  if (context.job === undefined) return table;
+  const ofTable = mysqlRefusal(table);
+  // A table that already exceeds a limit may still be altered, for example to bring it within the limit.
+  const isKnown = before !== undefined && mysqlRefusal(before)?.errno === ofTable?.errno;
+  const refusal =
+    (isKnown ? undefined : ofTable) ??
+    (before && changeRefusal(context, database, before, table)) ??
+    parentRefusal(context, database, table, before);
+  if (refusal !== undefined) reportUnreplicable(context.statement, refusal);
+  return withSupportedForeignKeys(context, table, before);
+}
+
+function isInnoDb(table: TableInfo): boolean {
+  return engineOf(table) === 'InnoDB';
+}
+
+function newForeignKeys(table: TableInfo, before: TableInfo | undefined): TableInfo['foreignKeys'] {
+  return table.foreignKeys.filter(({ name }) => before?.foreignKeys.some((old) => old.name === name) !== true);
+}
+
+function parentRefusal(
+  { catalog }: DdlContext,
+  database: string,
+  table: TableInfo,
+  before?: TableInfo,
+): SqlError | undefined {
+  if (!isInnoDb(table)) {
+    // Its children may have been created first, with foreign_key_checks off.
+    const children = before === undefined ? catalog.snapshot().referencing(database, table.name) : [];
+    return children.some((child) => isInnoDb(child.table)) ? sqlErrors.fkCannotOpenParent(table.name) : undefined;
+  }
+  for (const { referencedDatabase, referencedTable } of newForeignKeys(table, before)) {
+    const parent = catalog.snapshot().table(referencedDatabase, referencedTable);
+    if (parent !== undefined && parent.id !== before?.id && !isInnoDb(parent))
+      return sqlErrors.fkCannotOpenParent(referencedTable);
+  }
+  return undefined;
+}
+
+function changeRefusal(
+  { catalog }: DdlContext,
+  database: string,
+  before: TableInfo,
+  after: TableInfo,
+): SqlError | undefined {
+  if (keptColumns(before, after).some(([old, column]) => isVirtual(old) !== isVirtual(column)))
+    return sqlErrors.unsupportedActionOnGeneratedColumn('Changing the STORED status');
+  if (!isInnoDb(before) || isInnoDb(after)) return undefined;
+  const isChild = after.foreignKeys.length > newForeignKeys(after, before).length;
+  const isParent = catalog.snapshot().referencing(database, before.name).length > 0;
+  return isChild || isParent ? sqlErrors.fkCannotChangeEngine() : undefined;
+}
+
+/**
+ * MySQL accepts a foreign key on a table of another engine than InnoDB, and discards it. Shoal enforces it, unless it has to be
+ * strictly compatible.
+ */
+function withSupportedForeignKeys({ statement }: DdlContext, table: TableInfo, before?: TableInfo): TableInfo {
+  const added = isInnoDb(table) ? [] : newForeignKeys(table, before);
+  if (added.length === 0) return table;
+  if (!isStrictlyCompatible(statement)) {
+    warnOfUnreplicable(statement, sqlErrors.checkNotImplemented('foreign keys'));
+    return table;
+  }
+  warnOfIgnored(statement, {
+    what: `FOREIGN KEY with ENGINE=${engineOf(table)}`,
+    instead: 'it is discarded, as in MySQL',
+  });
+  return { ...table, foreignKeys: table.foreignKeys.filter((key) => !added.includes(key)) };
+}
+
+/** Returns the old and new definition of each column that both tables have. */
+export function keptColumns(before: TableInfo, after: TableInfo): readonly (readonly [ColumnInfo, ColumnInfo])[] {
+  const old = new Map(before.columns.map((column) => [column.id, column]));
+  return after.columns.flatMap((column) => {
+    const found = old.get(column.id);
+    return found === undefined ? [] : [[found, column] as const];
+  });
+}
+
+export function addedColumns(before: TableInfo, after: TableInfo): readonly ColumnInfo[] {
+  return after.columns.filter(({ id }) => before.columns.every((old) => old.id !== id));
+}
+
+/**
+ * In MySQL, ALGORITHM and LOCK assert that a change is cheap. Shoal chooses its own method, and refuses the assertions that
+ * certainly fail in MySQL.
+ */
+export function checkAlgorithm({ algorithm, lock }: ddl.AlterTable, before: TableInfo, after: TableInfo): void {
+  const refuse = (what: string, alternative: string, reason?: string): never => {
+    throw reason === undefined
+      ? sqlErrors.alterOperationNotSupported(what, alternative)
+      : sqlErrors.alterOperationNotSupportedReason(what, reason, alternative);
+  };
+  const added = addedColumns(before, after);
+  const changesType = keptColumns(before, after).some(([old, column]) => changesTypeInMysql(old, column));
+  const addsStored = added.some(({ generated }) => generated?.stored === true);
+  const addsIndex = after.indexes.some(({ name }) => before.indexes.every((old) => old.name !== name));
+  const isNewIndex = addsIndex && after.indexes.length > before.indexes.length;
+  if (algorithm === 'instant' && changesType)
+    refuse('ALGORITHM=INSTANT', 'ALGORITHM=COPY/INPLACE', 'Need to rebuild the table to change column type');
+  else if (algorithm === 'instant' && (addsStored || isNewIndex)) refuse('ALGORITHM=INSTANT', 'ALGORITHM=COPY/INPLACE');
+  else if (algorithm === 'inplace' && changesType) refuse('ALGORITHM=INPLACE', 'ALGORITHM=COPY', TYPE_CHANGE);
+  else if (algorithm === 'inplace' && addsStored) refuse('ALGORITHM=INPLACE', 'ALGORITHM=COPY');
+  else if (lock !== 'none') return;
+  else if (algorithm === 'copy') refuse('LOCK=NONE', 'LOCK=SHARED', 'COPY algorithm requires a lock');
+  else if (changesType) refuse('LOCK=NONE', 'LOCK=SHARED', TYPE_CHANGE);
+  else if (added.some(({ autoIncrement }) => autoIncrement))
+    refuse('LOCK=NONE', 'LOCK=SHARED', 'Adding an auto-increment column requires a lock');
+}
+
+const TYPE_CHANGE = 'Cannot change column type INPLACE';
+
+function changesTypeInMysql({ type: old, generated }: ColumnInfo, { type }: ColumnInfo): boolean {
+  // MySQL converts text to the binary character set in place.
+  if (generated !== undefined || (old.class === 'string' && type.class === 'bytes')) return false;
+  if (old.name !== type.name || old.unsigned !== type.unsigned) return true;
+  if (type.name === 'decimal') return old.length !== type.length || old.scale !== type.scale;
+  return (type.class === 'string' || type.class === 'bytes') && type.length < old.length;
+}

@@ -1,0 +1,59 @@
+/** Generates names for unnamed constraints: table_ibfk_1 for foreign keys and table_chk_1 for checks. */
+
+import type { CheckInfo, ForeignKeyInfo } from '../../../engine/index.ts';
+
+const FOREIGN_KEY = '_ibfk_';
+const CHECK = '_chk_';
+
+/** Continues after the largest number in use. Numbers of constraints dropped in the same statement are not reused. */
+export class ConstraintNames {
+  readonly #prefix: string;
+  #last: number;
+
+  private constructor(prefix: string, existing: readonly { readonly name: string }[]) {
+    this.#prefix = prefix;
+    this.#last = existing.reduce((last, { name }) => Math.max(last, numberAfter(prefix, name) ?? 0), 0);
+  }
+
+  static forForeignKeys(table: string, existing: readonly ForeignKeyInfo[]): ConstraintNames {
+    return new ConstraintNames(table + FOREIGN_KEY, existing);
+  }
+
+  static forChecks(table: string, existing: readonly CheckInfo[]): ConstraintNames {
+    return new ConstraintNames(table + CHECK, existing);
+  }
+
+  next(): string {
+    return `${this.#prefix}${++this.#last}`;
+  }
+}
+
+function numberAfter(prefix: string, name: string): number | undefined {
+  if (!name.toLowerCase().startsWith(prefix.toLowerCase())) return undefined;
+  const digits = name.slice(prefix.length);
+  return /^[1-9]\d*$/.test(digits) ? Number(digits) : undefined;
+}
+
+/** Renames the constraints whose names were generated from the table's old name. */
+export function renamedConstraints(
+  constraints: { readonly foreignKeys: readonly ForeignKeyInfo[]; readonly checks: readonly CheckInfo[] },
+  from: string,
+  to: string,
+): { readonly foreignKeys: readonly ForeignKeyInfo[]; readonly checks: readonly CheckInfo[] } {
+  const renamed = (name: string, infix: string): string => {
+    const number = numberAfter(from + infix, name);
+    return number === undefined ? name : `${to}${infix}${number}`;
+  };
+  return {
+    foreignKeys: constraints.foreignKeys.map((key) => ({ ...key, name: renamed(key.name, FOREIGN_KEY) })),
+    checks: constraints.checks.map((check) => ({ ...check, name: renamed(check.name, CHECK) })),
+  };
+}
+
+/** Constraints in the order in which MySQL shows them. */
+export function byName<T extends { readonly name: string }>(constraints: readonly T[]): readonly T[] {
+  return constraints.toSorted((left, right) => {
+    const [a, b] = [left.name.toLowerCase(), right.name.toLowerCase()];
+    return a < b ? -1 : a > b ? 1 : 0;
+  });
+}

@@ -1,0 +1,186 @@
+/**
+ * CREATE TABLE … SELECT. Columns that appear only in the definition come first, followed by the query's columns in
+ * order. A column selected from a table inherits its default and comment.
+ */
+
+import { type FieldType, sqlErrors, type TableInfo } from '../../../engine/index.ts';
+import type * as ast from '../../../parser/index.ts';
+import type * as ddl from '../../../parser/index.ts';
+import { quoteIdentifier } from '../../../parser/index.ts';
+import type { OutputColumn } from '../../planning/binder/block.ts';
+import { prepareQuery } from '../../planning/binder/prepare-query.ts';
+import { binlogSettingsKey, decodeBinlogSettings, EXACT_FORMAT } from '../../schema/catalog/binlog-records.ts';
+import type { WrittenRow } from '../dml/written-rows.ts';
+import { type DdlContext, qualify } from './ddl-context.ts';
+import { storedType, withSource } from './query-column.ts';
+import { createFilledTable, createTable, dropTables, type FilledWith } from './table-statements.ts';
+
+export interface FilledTable {
+  readonly database: string;
+  readonly info: TableInfo;
+  /** True if the table is not published in the schema yet. */
+  readonly isHidden?: boolean;
+  /** Receives the inserted rows, if the binlog needs them in insertion order. */
+  readonly tell?: ((rows: readonly WrittenRow[]) => void) | undefined;
+}
+
+/** Fills the new table: `INSERT [IGNORE | REPLACE] INTO table (columns) query`, in its own transaction. */
+export type RowCopier = (
+  table: FilledTable,
+  columns: readonly string[],
+  select: ddl.CreateTableSelect,
+) => Promise<number>;
+
+export async function createTableAsSelect(
+  context: DdlContext,
+  node: ddl.CreateTable,
+  select: ddl.CreateTableSelect,
+  copy: RowCopier,
+): Promise<number> {
+  const { output } = prepareQuery(select.query, context.environment);
+  context.statement.access.check([...context.environment.needs]);
+  const own = new Map(node.columns.map((column) => [column.name.name.toLowerCase(), column]));
+  const selected = new Set(output.map(({ name }) => name.toLowerCase()));
+  const columns = [
+    ...node.columns.filter(({ name }) => !selected.has(name.name.toLowerCase())),
+    ...output.map((item) => own.get(item.name.toLowerCase()) ?? columnDefinition(item, select.query)),
+  ];
+  const copied = output.filter(({ name }) => !own.has(name.toLowerCase()));
+  const definition = { ...node, columns, as: undefined };
+  const complete = (built: TableInfo): TableInfo => ({
+    ...built,
+    columns: built.columns.map((column) => {
+      const item = copied.find(({ name }) => name.toLowerCase() === column.name.toLowerCase());
+      return item === undefined ? column : withSource(context.environment, column, item);
+    }),
+  });
+  const { database } = qualify(context, node.table);
+  const names = output.map((item) => item.name);
+  if (await comesWithRows(context, definition)) {
+    const { changeNotes } = context.statement;
+    const isTold = changeNotes?.session?.tellsWrites === true && changeNotes.transaction?.isHidden !== true;
+    let rows: readonly WrittenRow[] = [];
+    const tell = (written: readonly WrittenRow[]): void => {
+      rows = written;
+    };
+    const fill = async (info: TableInfo): Promise<FilledWith<number>> => {
+      // The rows of a partitioned table are read back from storage instead.
+      const told = isTold && info.partitioning === undefined ? tell : undefined;
+      const answer = await copy({ database, info, isHidden: true, tell: told }, names, select);
+      return { answer, rows };
+    };
+    return (await createFilledTable(context, definition, complete, fill)) ?? 0;
+  }
+  const table = await createTable(context, definition, complete);
+  if (table === undefined) return 0;
+  try {
+    return await copy({ database, info: table }, names, select);
+  } catch (error) {
+    await dropAgain(context, node, `${quoteIdentifier(database)}.${quoteIdentifier(table.name)}`);
+    throw error;
+  }
+}
+
+/** Creates a table atomically with the rows of a file. Throws 1235 if that is not possible. */
+export async function createLoadedTable(
+  context: DdlContext,
+  node: ddl.CreateTable,
+  loadRows: NonNullable<DdlContext['loadRows']>,
+): Promise<void> {
+  if (!(await comesWithRows(context, node)))
+    throw sqlErrors.notSupportedYet('create_table with foreign keys, partitions or a binlog in an old event format');
+  const { database } = qualify(context, node.table);
+  const fill = async (table: TableInfo): Promise<FilledWith<void>> => ({
+    answer: await loadRows(database, table),
+    rows: [],
+  });
+  await createFilledTable(context, node, (table) => table, fill);
+}
+
+/**
+ * Returns whether the table can be published atomically with its rows. The binlog format must support that, and foreign
+ * keys rule it out because they resolve tables by name.
+ */
+async function comesWithRows({ catalog, job }: DdlContext, node: ddl.CreateTable): Promise<boolean> {
+  const hasForeignKeys =
+    node.constraints.some(({ kind }) => kind === 'foreign-key') ||
+    node.columns.some(({ options }) => options.some(({ kind }) => kind === 'references'));
+  if (job === undefined || hasForeignKeys || node.partitioning !== undefined) return false;
+  const settings = await catalog.storage.getLatest(binlogSettingsKey);
+  return settings === undefined || (decodeBinlogSettings(settings).eventFormat ?? 1) >= EXACT_FORMAT;
+}
+
+/** Drops the table after a failure. Its creation was visible and logged, so the drop is a DDL job too. */
+async function dropAgain(context: DdlContext, { table, start, end }: ddl.CreateTable, name: string) {
+  const job = context.job?.leadingTo({ type: 'drop table', query: `DROP TABLE ${name}` });
+  const tables = [table];
+  await dropTables(
+    { ...context, job },
+    { kind: 'drop-table', tables, temporary: false, ifExists: true, start, end },
+    { isRecoverable: false },
+  );
+}
+
+function identifier(name: string): ast.Identifier {
+  return { name, quoted: true };
+}
+
+/** Returns a column definition for an output column of the query. */
+function columnDefinition(item: OutputColumn, { body }: ast.QueryExpression): ddl.ColumnDefinition {
+  const type = storedType(item);
+  const isLiteral =
+    body.kind === 'select' &&
+    body.items.some((one) => one.kind === 'expression' && one.name === item.name && one.expression.kind === 'integer');
+  return {
+    name: identifier(item.name),
+    type: dataType(type, isLiteral ? MAX_INT_LITERAL_DIGITS : MAX_INT_DIGITS),
+    options: type.nullable || type.class === 'null' ? [] : [{ kind: 'not-null' }],
+  };
+}
+
+/** Computed integers up to this length become INT columns. */
+const MAX_INT_DIGITS = 11;
+/** The same limit for literals, whose length includes a sign that they do not have. */
+const MAX_INT_LITERAL_DIGITS = 9;
+
+const emptyType: Omit<ast.DataType, 'name'> = {
+  length: 0,
+  scale: undefined,
+  unsigned: false,
+  zerofill: false,
+  charset: undefined,
+  collation: undefined,
+  binaryCollation: false,
+  elements: [],
+};
+
+function dataType(type: FieldType, maxIntDigits: number): ast.DataType {
+  const isText = type.class === 'string' || type.class === 'enum' || type.class === 'set';
+  const isSized = ['char', 'varchar', 'binary', 'varbinary', 'decimal', 'bit'].includes(type.name);
+  const isTimed = ['datetime', 'timestamp', 'time'].includes(type.name);
+  const isNumber = type.class === 'int' || type.class === 'decimal' || type.class === 'real';
+  if (type.name === 'null') return { ...emptyType, name: 'binary' };
+  if (type.geometry !== undefined) {
+    const { kind } = type.geometry;
+    return { ...emptyType, name: (kind === 'geomcollection' ? 'geometrycollection' : kind) as ast.DataType['name'] };
+  }
+  const isShort = type.name === 'bigint' && type.length > 0 && type.length <= maxIntDigits;
+  const isFixedReal = type.class === 'real' && type.scale < 31;
+  return {
+    name: isShort ? 'int' : type.name,
+    length: isFixedReal
+      ? type.length
+      : isSized
+        ? Math.max(type.length, 0)
+        : isTimed && type.scale > 0
+          ? type.scale
+          : undefined,
+    scale: type.name === 'decimal' || isFixedReal ? type.scale : undefined,
+    unsigned: isNumber && type.unsigned && type.name !== 'year' && type.name !== 'bit',
+    zerofill: type.zerofill && type.name !== 'year',
+    charset: isText ? type.charset.name : undefined,
+    collation: isText ? type.collation.name : undefined,
+    binaryCollation: false,
+    elements: type.elements,
+  };
+}

@@ -1,0 +1,111 @@
+/** CREATE, ALTER and DROP DATABASE. */
+
+import type { DatabaseId } from '../../../base/index.ts';
+import {
+  type Collation,
+  type DatabaseInfo,
+  defaultCollation,
+  findCollation,
+  sqlErrors,
+} from '../../../engine/index.ts';
+import type * as ddl from '../../../parser/index.ts';
+import { checkedCollation } from '../../planning/binder/column-type.ts';
+import { checkReplicaCount, columnarReplicasOf, withColumnarReplicas } from '../../schema/catalog/columnar-replicas.ts';
+import { checkPartitionedReplica } from './alter-partitioning.ts';
+import { logColumnarReplicas, logDatabaseChange } from './compatibility/logged-table.ts';
+import { changeSchema, charsetCollation, type DdlContext, databaseFor } from './ddl-context.ts';
+import { chosenPolicy } from './placement-options.ts';
+import { recycleDatabase } from './recovery/recycle.ts';
+
+export async function createDatabase(context: DdlContext, node: ddl.CreateDatabase): Promise<number> {
+  const name = node.name.name;
+  checkDatabaseName(name);
+  logDatabaseChange(context);
+  const collation = databaseCollation(context, node.options, serverCollation(context));
+  const chosen = node.options.placementPolicy && chosenPolicy(context, node.options.placementPolicy);
+  await changeSchema(context, (schema) => {
+    if (schema.snapshot.hasDatabase(name)) {
+      if (!node.ifNotExists) throw sqlErrors.dbCreateExists(name);
+      const { errno, message } = sqlErrors.dbCreateExists(name);
+      context.statement.warn({ level: 'Note', errno, message });
+      return;
+    }
+    schema.putDatabase({
+      id: schema.allocateId() as DatabaseId,
+      name,
+      charset: collation.charset,
+      collation: collation.name,
+      placement: chosen?.policy && { id: chosen.policy.id, name: chosen.policy.name },
+    });
+  });
+  return 1;
+}
+
+export function checkDatabaseName(name: string): void {
+  if (name === '' || name.endsWith(' ')) throw sqlErrors.wrongDbName(name);
+  if (name.length > 64) throw sqlErrors.tooLongIdent(name);
+}
+
+function serverCollation(context: DdlContext): Collation {
+  const { value } = context.statement.variable('collation_server');
+  return findCollation(String(value)) ?? defaultCollation;
+}
+
+function databaseCollation(context: DdlContext, options: ddl.DatabaseOptions, inherited: Collation): Collation {
+  if (options.collation !== undefined) return checkedCollation(options.collation, options.charset);
+  return options.charset === undefined ? inherited : charsetCollation(context, options.charset);
+}
+
+export async function alterDatabase(context: DdlContext, node: ddl.AlterDatabase): Promise<number> {
+  const name = node.name?.name ?? context.statement.currentDatabase();
+  if (name === null || name === undefined) throw sqlErrors.noDb();
+  checkDatabaseName(name);
+  if (node.tiflashReplicas !== undefined) return setColumnarReplicas(context, name, node.tiflashReplicas);
+  logDatabaseChange(context);
+  const { placementPolicy } = node.options;
+  const chosen = placementPolicy && chosenPolicy(context, placementPolicy);
+  await changeSchema(context, (schema) => {
+    const { info } = databaseFor(schema, context, name);
+    const collation = databaseCollation(context, node.options, findCollation(info.collation) ?? defaultCollation);
+    const policy = chosen === undefined ? info.placement : chosen.policy;
+    const placement = policy && { id: policy.id, name: policy.name };
+    const changed: DatabaseInfo = { ...info, charset: collation.charset, collation: collation.name, placement };
+    schema.putDatabase(changed);
+  });
+  return 1;
+}
+
+/** Sets the replica count of the tables that the database has now, all in one schema change. */
+async function setColumnarReplicas(context: DdlContext, name: string, count: number): Promise<number> {
+  checkReplicaCount(count);
+  await changeSchema(context, async (schema) => {
+    const { info, tables } = databaseFor(schema, context, name);
+    const differing = [...tables.values()].filter(
+      (table) => table.view === undefined && columnarReplicasOf(table) !== count,
+    );
+    logColumnarReplicas(context, name, differing, count);
+    for (const table of differing) {
+      const changed = { ...table, options: withColumnarReplicas(table.options, count) };
+      await checkPartitionedReplica(context, table, changed);
+      schema.putTable(info, changed);
+    }
+  });
+  return 0;
+}
+
+/** Returns the number of dropped tables, as MySQL does. */
+export async function dropDatabase(context: DdlContext, node: ddl.DropDatabase): Promise<number> {
+  const name = node.name.name;
+  return changeSchema(context, async (schema): Promise<number> => {
+    if (!schema.snapshot.hasDatabase(name)) {
+      const error = sqlErrors.dbDropExists(name);
+      if (!node.ifExists) throw error;
+      context.statement.warn({ level: 'Note', errno: error.errno, message: error.message });
+      return 0;
+    }
+    const { info, tables } = databaseFor(schema, context, name);
+    await schema.dropDatabase(info);
+    await recycleDatabase(context.catalog, schema, info, tables.values());
+    return tables.size;
+  });
+}

@@ -1,0 +1,108 @@
+/** The context of a DDL statement: the catalog, the session and the SQL text. */
+
+import type { ValueOrPromise } from '../../../base/index.ts';
+import {
+  type Collation,
+  compileExpression,
+  type Datum,
+  type Expression,
+  findCollation,
+  sqlErrors,
+  storedCollation,
+  type TableInfo,
+} from '../../../engine/index.ts';
+import type * as ast from '../../../parser/index.ts';
+import type { PlanEnvironment } from '../../planning/binder/bind-context.ts';
+import { collationForCharset } from '../../planning/binder/column-type.ts';
+import type { Catalog, SchemaEdit } from '../../schema/catalog/catalog.ts';
+import type { CatalogDatabase } from '../../schema/catalog/catalog-snapshot.ts';
+import type { JobRecorder } from '../../schema/catalog/job-recorder.ts';
+import type { Policies } from '../../schema/catalog/policy-store.ts';
+import type { StatisticsManager } from '../../schema/statistics/statistics-manager.ts';
+import type { StatementContext } from '../../statement/statement-context.ts';
+
+export interface DdlContext {
+  readonly catalog: Catalog;
+  readonly statement: StatementContext;
+  readonly environment: PlanEnvironment;
+  /** The statement's text in UTF-8. AST offsets are byte offsets into it. */
+  readonly source: Uint8Array;
+  /** Whether new columns use language-specific collation order. It requires support on every gateway. */
+  readonly byLanguage?: boolean | undefined;
+  /** False while some gateway does not support multi-valued indexes. */
+  readonly knowsArrays?: boolean;
+  /** Whether a new FULLTEXT index has entries for stopwords. */
+  readonly indexesStopwords?: boolean;
+  /** Whether a new SPATIAL index has entries. It requires support on every gateway. */
+  readonly hasSpatialEntries?: boolean;
+  /** Whether AUTO_RANDOM and SHARD_ROW_ID_BITS take effect. It requires support on every gateway. */
+  readonly knowsShardedIds?: boolean;
+  /** Whether a table can be given a TTL. It requires support on every gateway. */
+  readonly knowsTtl?: boolean;
+  /** A replicated ALTER TABLE copies the rows as its source did (`compatibility/mysql-copies.ts`). */
+  readonly copiesAsMysql?: boolean;
+  /** Records the statement's DDL job. Absent for temporary tables. */
+  readonly job?: JobRecorder | undefined;
+  /** Writes the rows of the table that CREATE TABLE defines, before the table is published. IMPORT INTO sets it. */
+  readonly loadRows?: ((database: string, table: TableInfo) => Promise<void>) | undefined;
+  /** The statistics of the cluster's tables. */
+  readonly statistics?: StatisticsManager | undefined;
+  /** The placement policies. Loaded only if the statement may name one. */
+  readonly policies?: Policies | undefined;
+  /** Runs `change` while the statement's tables have no writers. Absent if there can be none. */
+  readonly withoutWriters?: (<T>(change: () => Promise<T>) => Promise<T>) | undefined;
+}
+
+/** Returns the variant of a collation that a new column uses. */
+export function columnCollation({ byLanguage }: DdlContext, collation: Collation): Collation {
+  return byLanguage === true ? collation : storedCollation(collation);
+}
+
+/** Returns the default collation of a character set. Throws 1115 if it is unknown. */
+export function charsetCollation({ statement }: DdlContext, charset: string): Collation {
+  const collation = collationForCharset(charset);
+  if (collation.charset !== 'utf8mb4') return collation;
+  const chosen = findCollation(String(statement.variable('default_collation_for_utf8mb4').value));
+  return chosen?.charset === 'utf8mb4' ? chosen : collation;
+}
+
+/** Runs one schema change as part of the statement's job. See `Catalog.change`. */
+export function changeSchema<T>(
+  { catalog, job }: Pick<DdlContext, 'catalog' | 'job'>,
+  edit: (schema: SchemaEdit) => ValueOrPromise<T>,
+): Promise<T> {
+  return catalog.change(edit, job);
+}
+
+export interface QualifiedName {
+  readonly database: string;
+  readonly name: string;
+}
+
+/** Qualifies a table name with the current database. Throws 1046 if there is none. */
+export function qualify(context: DdlContext, table: ast.TableName): QualifiedName {
+  const database = table.schema?.name ?? context.statement.currentDatabase();
+  if (database === null || database === undefined) throw sqlErrors.noDb();
+  return { database, name: table.name.name };
+}
+
+/** Returns the database to change. Throws 1049 if it does not exist, and 1044 for a virtual schema. */
+export function databaseFor(schema: Pick<SchemaEdit, 'snapshot'>, context: DdlContext, name: string): CatalogDatabase {
+  const found = schema.snapshot.database(name);
+  if (found !== undefined) return found;
+  if (schema.snapshot.hasDatabase(name)) throw sqlErrors.dbAccessDenied(...account(context), name);
+  throw sqlErrors.badDb(name);
+}
+
+function account(context: DdlContext): [string, string] {
+  const [user = '', host = ''] = context.statement.evaluation.session.currentUser().split('@');
+  return [user, host];
+}
+
+export function evaluateConstant(context: DdlContext, expression: Expression): Datum {
+  return compileExpression(expression).evaluateRow([], context.statement.evaluation);
+}
+
+export function nowSeconds(context: DdlContext): number {
+  return Math.floor(context.statement.evaluation.statementMicros / 1_000_000);
+}

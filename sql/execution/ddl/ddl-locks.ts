@@ -1,0 +1,179 @@
+/** Determines which tables a DDL statement must lock, and runs it under those metadata locks. */
+
+import { identityOf, sqlErrors, type TableInfo } from '../../../engine/index.ts';
+import type { AlterTableAction, TableName } from '../../../parser/index.ts';
+import { flashbackTarget } from '../../../parser/index.ts';
+import { type Catalog, TableIsChanging } from '../../schema/catalog/catalog.ts';
+import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
+import type { TableWait } from '../../schema/catalog/metadata-locks.ts';
+import type { LockWaitOptions } from '../../schema/catalog/server-locks.ts';
+import type { StatementContext } from '../../statement/statement-context.ts';
+import type { SchemaChange } from '../../statement/traits.ts';
+
+function namesOf(statement: SchemaChange): readonly TableName[] {
+  switch (statement.kind) {
+    case 'alter-table':
+      // The parent of a new foreign key must not change while the child's rows are validated. The other table of
+      // EXCHANGE PARTITION is locked too.
+      return [statement.table, ...statement.actions.flatMap(parentOf)];
+    case 'truncate-table':
+    case 'create-index':
+    case 'drop-index':
+      return [statement.table];
+    case 'flashback-table':
+      return [flashbackTarget(statement)];
+    case 'drop-table':
+      return statement.tables;
+    case 'rename-table':
+      return statement.renames.map(({ from }) => from);
+    default:
+      return [];
+  }
+}
+
+function parentOf(action: AlterTableAction): readonly TableName[] {
+  if (action.kind === 'exchange-partition') return [action.table];
+  if (action.kind !== 'add-constraint' || action.constraint.kind !== 'foreign-key') return [];
+  return [action.constraint.references.table];
+}
+
+/** Returns the table of CREATE TRIGGER or DROP TRIGGER. What commits after them must have run the new triggers. */
+function tableOfTrigger(
+  statement: SchemaChange,
+  snapshot: CatalogSnapshot,
+  context: StatementContext,
+): TableInfo | undefined {
+  if ((statement.kind !== 'create-program' && statement.kind !== 'drop-program') || statement.type !== 'trigger')
+    return undefined;
+  const database = statement.name.schema?.name ?? context.currentDatabase();
+  if (database === null) return undefined;
+  if (statement.kind === 'create-program')
+    return statement.definition.kind === 'trigger'
+      ? snapshot.table(database, statement.definition.table.name.name)
+      : undefined;
+  const identity = snapshot.program('trigger', database, statement.name.name.name)?.trigger?.table;
+  return [...(snapshot.database(database)?.tables.values() ?? [])].find((table) => identityOf(table) === identity);
+}
+
+function tableIds(statement: SchemaChange, catalog: Catalog, context: StatementContext): number[] {
+  const snapshot = catalog.snapshot();
+  if (statement.kind === 'drop-database') {
+    return [...(snapshot.database(statement.name.name)?.tables.values() ?? [])].map(({ id }) => id);
+  }
+  if (statement.kind === 'alter-database' && statement.tiflashReplicas !== undefined) {
+    const name = statement.name?.name ?? context.currentDatabase() ?? '';
+    return [...(snapshot.database(name)?.tables.values() ?? [])].map(({ id }) => id);
+  }
+  const trigger = tableOfTrigger(statement, snapshot, context);
+  if (trigger !== undefined) return [trigger.id];
+  return namesOf(statement).flatMap(({ schema, name }) => {
+    const database = schema?.name ?? context.currentDatabase();
+    const table = database === null ? undefined : snapshot.table(database, name.name);
+    return table === undefined ? [] : [table.id];
+  });
+}
+
+/** Runs `change` while the statement's tables have no writers. */
+export type WithoutWriters = <T>(change: () => Promise<T>) => Promise<T>;
+
+/** Returns true for statements that decide themselves when to block writers. */
+function choosesItsMoment({ kind }: SchemaChange): boolean {
+  return kind === 'alter-table' || kind === 'alter-database' || kind === 'create-index' || kind === 'drop-index';
+}
+
+/**
+ * Runs `change` with other DDL on its tables excluded, after their writers have finished and while new writers wait.
+ * ALTER TABLE instead blocks writers on demand through `withoutWriters`. If another gateway's job is changing a table,
+ * this waits for it. Throws 1205 after lock_wait_timeout.
+ */
+export async function withDdlLocks<T>(
+  statement: SchemaChange,
+  catalog: Catalog,
+  context: StatementContext,
+  change: (withoutWriters: WithoutWriters) => Promise<T>,
+): Promise<T> {
+  const { clock } = catalog;
+  const timeoutMs = Number(context.variable('lock_wait_timeout').value ?? 31_536_000) * 1000;
+  const deadlineMs = clock.monotonicMs() + timeoutMs;
+  const patience: LockWaitOptions = {
+    timeoutMs,
+    checkInterrupted: () => context.evaluation.checkInterrupted(),
+    waitsFor: (stage) => {
+      context.stage = stage;
+    },
+    own: context.ownLocks?.backupName,
+  };
+  return catalog.serverLocks.define(patience, () =>
+    withTableLocks({ statement, catalog, context, deadlineMs }, change),
+  );
+}
+
+interface DefinitionLocks {
+  readonly statement: SchemaChange;
+  readonly catalog: Catalog;
+  readonly context: StatementContext;
+  readonly deadlineMs: number;
+}
+
+async function withTableLocks<T>(
+  locks: DefinitionLocks,
+  change: (withoutWriters: WithoutWriters) => Promise<T>,
+): Promise<T> {
+  const { statement, catalog, context, deadlineMs } = locks;
+  const { clock } = catalog;
+  for (;;) {
+    const wait: TableWait = {
+      timeoutMs: Math.max(0, deadlineMs - clock.monotonicMs()),
+      checkInterrupted: () => context.evaluation.checkInterrupted(),
+      own: context.ownLocks?.name,
+    };
+    const lockWriters: TablesLock = async (ids, locked) => {
+      context.stage = 'Waiting for table metadata lock';
+      try {
+        return await catalog.withoutWriters(ids, wait, async () => {
+          context.stage = undefined;
+          if (catalog.isShared) await catalog.reload();
+          return locked();
+        });
+      } finally {
+        context.stage = undefined;
+      }
+    };
+    const withoutWriters: WithoutWriters = (alone) => withNamedTables(locks, lockWriters, alone);
+    try {
+      return await withNamedTables(
+        locks,
+        (ids, locked) => catalog.withDefinitions(ids, wait, locked),
+        () => (choosesItsMoment(statement) ? change(withoutWriters) : withoutWriters(() => change((alone) => alone()))),
+      );
+    } catch (error) {
+      if (!(error instanceof TableIsChanging)) throw error;
+      await catalog.untilJobEnds(error.jobId, () => {
+        context.evaluation.checkInterrupted();
+        if (clock.monotonicMs() >= deadlineMs) throw sqlErrors.lockWaitTimeout();
+      });
+    }
+  }
+}
+
+type TablesLock = <T>(ids: readonly number[], locked: () => Promise<T>) => Promise<T>;
+
+/**
+ * Locks are by table id, but a statement uses names. If a name refers to another id after the wait, the locking is
+ * repeated.
+ */
+async function withNamedTables<T>(
+  { statement, catalog, context, deadlineMs }: DefinitionLocks,
+  lock: TablesLock,
+  change: () => Promise<T>,
+): Promise<T> {
+  for (;;) {
+    const ids = new Set(tableIds(statement, catalog, context));
+    const done = await lock([...ids], async () =>
+      tableIds(statement, catalog, context).every((id) => ids.has(id)) ? { answer: await change() } : undefined,
+    );
+    if (done !== undefined) return done.answer;
+    context.evaluation.checkInterrupted();
+    if (catalog.clock.monotonicMs() >= deadlineMs) throw sqlErrors.lockWaitTimeout();
+  }
+}

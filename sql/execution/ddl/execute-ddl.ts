@@ -1,0 +1,177 @@
+/** Dispatches DDL statements. Data that a change makes unreachable is deleted later, in the background. */
+
+import type { TableInfo } from '../../../engine/index.ts';
+import type { TableName } from '../../../parser/index.ts';
+import { flashbackTarget } from '../../../parser/index.ts';
+import { preSplit } from '../../schema/table/pre-split.ts';
+import { reportIgnored } from '../../statement/compatibility.ts';
+import type { StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
+import type { SchemaChange } from '../../statement/traits.ts';
+import { alterTable } from './alter-table.ts';
+import { createLoadedTable, createTableAsSelect, type RowCopier } from './create-table-select.ts';
+import { alterDatabase, createDatabase, dropDatabase } from './database-statements.ts';
+import { type DdlContext, qualify } from './ddl-context.ts';
+import { createIndex, dropIndex } from './index-statements.ts';
+import { withPolicies } from './placement-options.ts';
+import { alterProgram, createProgram, dropProgram } from './program-statements.ts';
+import { flashbackDatabase, flashbackTable } from './recovery/flashback-statements.ts';
+import { createTable, createTableLike, dropTables, renameTables, truncateTable } from './table-statements.ts';
+import { refreshViews } from './view-columns.ts';
+import { createView } from './view-statements.ts';
+
+/** Actions that copy no rows in MySQL either. */
+const COUNTLESS: ReadonlySet<string> = new Set(['rename-table', 'truncate-partition', 'exchange-partition']);
+
+/** Returns whether the statement's result reports the number of copied rows. A plain rename does not. */
+function countsRows(statement: SchemaChange): boolean {
+  switch (statement.kind) {
+    case 'alter-table':
+      return statement.actions.some(({ kind }) => !COUNTLESS.has(kind));
+    case 'create-table':
+      return statement.as !== undefined;
+    default:
+      return statement.kind === 'create-index' || statement.kind === 'drop-index';
+  }
+}
+
+/** Executes a DDL statement and returns its OK result. */
+export async function executeDdl(
+  statement: SchemaChange,
+  context: DdlContext,
+  copier: RowCopier,
+): Promise<StatementOutcome> {
+  const byLanguage = await context.catalog.features.isActive('language-collations');
+  const knowsArrays = await context.catalog.features.isActive('multi-valued-indexes');
+  const indexesStopwords = await wantsStopwords(context);
+  const hasSpatialEntries = await context.catalog.features.isActive('spatial-entries');
+  const knowsShardedIds = await context.catalog.features.isActive('sharded-ids');
+  const knowsTtl = await context.catalog.features.isActive('row-expiry');
+  const before = targetOf(statement, context, 'before');
+  const affectedRows = await run(
+    statement,
+    await withPolicies({
+      ...context,
+      byLanguage,
+      knowsArrays,
+      indexesStopwords,
+      hasSpatialEntries,
+      knowsShardedIds,
+      knowsTtl,
+    }),
+    copier,
+  );
+  const after = targetOf(statement, context, 'after');
+  if (after !== undefined) await preSplit(context.catalog, context.statement, after, before);
+  const changed = changedTables(statement);
+  if (changed.length > 0) {
+    await refreshViews(
+      context,
+      changed.map((table) => qualify(context, table)),
+    );
+  }
+  if (countsRows(statement)) return countingOutcome(context.statement, affectedRows);
+  return { kind: 'ok', result: { affectedRows, ...NOTHING_ELSE, info: '' } };
+}
+
+/** Returns the table that the statement may give new key ranges, under its name before or after the statement. */
+function targetOf(statement: SchemaChange, context: DdlContext, when: 'before' | 'after'): TableInfo | undefined {
+  const { kind } = statement;
+  if (kind !== 'create-table' && kind !== 'create-table-like' && kind !== 'alter-table' && kind !== 'truncate-table')
+    return undefined;
+  const renamed = when === 'after' ? changedTables(statement).at(-1) : undefined;
+  const { database, name } = qualify(context, renamed ?? statement.table);
+  return context.catalog.snapshot().table(database, name);
+}
+
+async function wantsStopwords({ statement, catalog }: DdlContext): Promise<boolean> {
+  if (statement.variable('innodb_ft_enable_stopword').value !== 0) return false;
+  if (await catalog.features.isActive('stopword-entries')) return true;
+  reportIgnored(statement, { what: 'innodb_ft_enable_stopword = OFF', instead: 'not all gateways support it yet' });
+  return false;
+}
+
+const NOTHING_ELSE = { lastInsertId: 0, warnings: 0 };
+
+export function countingOutcome({ warningCount }: StatementContext, affectedRows: number): StatementOutcome {
+  const info = `Records: ${affectedRows}  Duplicates: 0  Warnings: ${warningCount}`;
+  return { kind: 'ok', result: { affectedRows, ...NOTHING_ELSE, info } };
+}
+
+/** Returns the table names whose columns may have changed. */
+function changedTables(statement: SchemaChange): readonly TableName[] {
+  switch (statement.kind) {
+    case 'create-table':
+    case 'create-table-like':
+      return [statement.table];
+    case 'create-view':
+      return [statement.view];
+    case 'flashback-table':
+      return [flashbackTarget(statement)];
+    case 'rename-table':
+      return statement.renames.map(({ to }) => to);
+    case 'alter-table':
+      return [
+        statement.table,
+        ...statement.actions.flatMap((action) => (action.kind === 'rename-table' ? action.to : [])),
+      ];
+    default:
+      return [];
+  }
+}
+
+async function run(statement: SchemaChange, context: DdlContext, copier: RowCopier): Promise<number> {
+  switch (statement.kind) {
+    case 'create-database':
+      return createDatabase(context, statement);
+    case 'alter-database':
+      return alterDatabase(context, statement);
+    case 'drop-database':
+      return dropDatabase(context, statement);
+    case 'create-table':
+      if (statement.as !== undefined) return createTableAsSelect(context, statement, statement.as, copier);
+      if (context.loadRows === undefined) await createTable(context, statement);
+      else await createLoadedTable(context, statement, context.loadRows);
+      return 0;
+    case 'create-table-like':
+      await createTableLike(context, statement);
+      return 0;
+    case 'alter-table':
+      return alterTable(context, statement);
+    case 'drop-table':
+      await dropTables(context, statement);
+      return 0;
+    case 'drop-view':
+      await dropTables(context, statement);
+      return 0;
+    case 'rename-table':
+      await renameTables(
+        context,
+        statement.renames.map(({ from, to }) => ({ from: qualify(context, from), to: qualify(context, to) })),
+      );
+      return 0;
+    case 'truncate-table':
+      await truncateTable(context, statement);
+      return 0;
+    case 'flashback-table':
+      await flashbackTable(context, statement);
+      return 0;
+    case 'flashback-database':
+      return flashbackDatabase(context, statement);
+    case 'create-index':
+      return createIndex(context, statement);
+    case 'drop-index':
+      return dropIndex(context, statement);
+    case 'create-view':
+      await createView(context, statement);
+      return 0;
+    case 'create-program':
+      await createProgram(context, statement);
+      return 0;
+    case 'alter-program':
+      await alterProgram(context, statement);
+      return 0;
+    case 'drop-program':
+      await dropProgram(context, statement);
+      return 0;
+  }
+}

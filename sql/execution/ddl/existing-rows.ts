@@ -1,0 +1,132 @@
+/** Validates a table's existing rows against new CHECK and FOREIGN KEY constraints. */
+
+import { type Key, type KeyRange, prefixRange } from '../../../base/index.ts';
+import {
+  type Datum,
+  encodeHandleValues,
+  encodeIntHandle,
+  type ForeignKeyInfo,
+  sqlErrors,
+  type TableInfo,
+} from '../../../engine/index.ts';
+import type { Reader } from '../../../tikv-lite/index.ts';
+import { rowBinder } from '../../planning/binder/table-expression.ts';
+import { tableCodec } from '../../schema/table/table-codec.ts';
+import { tableRules } from '../../schema/table/table-rules.ts';
+import { eachPage, scanRecords } from '../../schema/table/table-scan.ts';
+import { unverifiedChecks } from './column-dependents.ts';
+import type { DdlContext } from './ddl-context.ts';
+import { findIndex, foreignKeyChecks } from './reference-check.ts';
+
+/** The size limit of the cache of parent keys that were found. */
+const MAX_KNOWN = 10_000;
+
+/**
+ * Validates the constraints that `before` did not have, and returns the number of rows read. Throws 3819 for a row that
+ * violates a CHECK and 1452 for one without a parent. The caller must block writers, and `table` must describe the rows
+ * as stored.
+ */
+export async function checkExistingRows(
+  context: DdlContext,
+  database: string,
+  before: TableInfo,
+  table: TableInfo,
+): Promise<number> {
+  const tests = [...newChecks(context, before, table), ...newReferences(context, database, before, table)];
+  if (tests.length === 0) return 0;
+  const { storage } = context.catalog;
+  const reader = storage.snapshot(await storage.currentTs());
+  const codec = tableCodec(table);
+  const decoder = codec.rowDecoder();
+  const scanner = scanRecords(reader, table, {});
+  const { timeZone } = context.statement.evaluation;
+  let rows = 0;
+  await eachPage(scanner, context.statement.evaluation, async (page) => {
+    rows += page.length;
+    for (const { key, value } of page) {
+      const row = decoder.decode(codec.handleOf(key), value, timeZone);
+      for (const test of tests) await test(row, reader);
+    }
+  });
+  return rows;
+}
+
+type RowTest = (row: readonly Datum[], reader: Reader) => Promise<void> | undefined;
+
+function newChecks(context: DdlContext, before: TableInfo, table: TableInfo): RowTest[] {
+  const { evaluation } = context.statement;
+  const added = new Set(unverifiedChecks(before, table).map(({ name }) => name));
+  const { checks } = tableRules(table, rowBinder(context.environment));
+  return checks
+    .filter(({ name }) => added.has(name))
+    .map(({ name, holds }) => (row) => {
+      if (!holds(row, evaluation)) throw sqlErrors.checkConstraintViolated(name);
+      return undefined;
+    });
+}
+
+function newReferences(context: DdlContext, database: string, before: TableInfo, table: TableInfo): RowTest[] {
+  if (!foreignKeyChecks(context)) return [];
+  return table.foreignKeys
+    .filter(({ name }) => before.foreignKeys.every((old) => old.name !== name))
+    .map((key) => referenceTest(context, database, table, key));
+}
+
+function referenceTest(context: DdlContext, database: string, table: TableInfo, key: ForeignKeyInfo): RowTest {
+  const isSelf = key.referencedTable === table.name && key.referencedDatabase === database;
+  const parent = isSelf ? table : context.catalog.snapshot().table(key.referencedDatabase, key.referencedTable);
+  const own = offsetsOf(table, key.columns);
+  const known = new Set<Key>();
+  return async (row, reader) => {
+    const wanted = own.map((offset) => row[offset] ?? null);
+    if (wanted.includes(null)) return;
+    const range = parent && parentRange(context, parent, key, wanted);
+    if (range !== undefined && known.has(range.start)) return;
+    if (range === undefined || !(await hasKeys(reader, range))) {
+      throw sqlErrors.noReferencedRow2(describeForeignKey(database, table.name, key));
+    }
+    if (known.size >= MAX_KNOWN) known.clear();
+    known.add(range.start);
+  };
+}
+
+function offsetsOf(table: TableInfo, names: readonly string[]): number[] {
+  return names.map((name) => table.columns.findIndex((column) => column.name.toLowerCase() === name.toLowerCase()));
+}
+
+/** Returns the key range of the parent's rows or index entries with these values. */
+function parentRange(
+  context: DdlContext,
+  parent: TableInfo,
+  key: ForeignKeyInfo,
+  wanted: readonly Datum[],
+): KeyRange | undefined {
+  const zone = context.statement.evaluation.timeZone;
+  const index = findIndex(parent, offsetsOf(parent, key.referencedColumns));
+  if (index === undefined) return undefined;
+  const codec = tableCodec(parent);
+  if (index.primary && parent.pkIsHandle) {
+    return prefixRange(codec.recordKey(encodeIntHandle(wanted[0] as number | bigint)));
+  }
+  return prefixRange(
+    index.primary && parent.isCommonHandle
+      ? ((codec.recordPrefix + encodeHandleValues(parent, wanted, zone)) as Key)
+      : codec.indexCodec(index).encodePrefix(wanted, zone),
+  );
+}
+
+async function hasKeys(reader: Reader, range: KeyRange): Promise<boolean> {
+  const scanner = reader.scan(range, { limit: 1 });
+  const page = await scanner.next(1);
+  scanner.close();
+  return page.length > 0;
+}
+
+/** Formats the constraint as in the message of error 1452. */
+function describeForeignKey(database: string, table: string, key: ForeignKeyInfo): string {
+  const list = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(', ');
+  const qualifier = key.referencedDatabase === database ? '' : `\`${key.referencedDatabase}\`.`;
+  const onDelete = key.onDelete === 'NO ACTION' ? '' : ` ON DELETE ${key.onDelete}`;
+  const onUpdate = key.onUpdate === 'NO ACTION' ? '' : ` ON UPDATE ${key.onUpdate}`;
+  return ` (\`${database}\`.\`${table}\`, CONSTRAINT \`${key.name}\` FOREIGN KEY (${list(key.columns)}) REFERENCES ${qualifier}\`${key.referencedTable}\` (${list(key.referencedColumns)})${onDelete}${onUpdate})`;
+}

@@ -1,0 +1,111 @@
+/** Functional indexes. Each expression key part is backed by a hidden generated column. */
+
+import { type ColumnId, defined } from '../../../base/index.ts';
+import {
+  type ColumnInfo,
+  type FieldType,
+  fieldTypes,
+  findCollation,
+  plainColumn,
+  sqlErrors,
+} from '../../../engine/index.ts';
+import { type CastType, type Expression, parseExpression } from '../../../parser/index.ts';
+import { expressionText } from '../../planning/binder/expression-text.ts';
+import { bindRowExpression } from '../../planning/binder/table-expression.ts';
+import { columnCollation, type DdlContext } from './ddl-context.ts';
+import { checkExpression } from './expression-rules.ts';
+
+/** The default name of an index whose first part is an expression. */
+export const FUNCTIONAL_INDEX = 'functional_index';
+
+/** MySQL treats longer string results as TEXT. */
+const MAX_CHARACTERS = 512;
+
+const ARRAY: FieldType = { ...fieldTypes.json(), nullable: true };
+const AS_IN_JSON = defined(findCollation('utf8mb4_0900_bin'), 'collation utf8mb4_0900_bin is missing');
+const ELEMENT_TYPES: ReadonlySet<string> = new Set('signed unsigned decimal date datetime time char binary'.split(' '));
+
+export interface ExpressionPlace {
+  readonly index: string;
+  /** The position among the index's key parts. */
+  readonly position: number;
+  readonly id: number;
+  readonly offset: number;
+}
+
+/** Builds the hidden column. Throws MySQL's errors for invalid functional indexes (3753 to 3762, 3800). */
+export function expressionColumn(
+  context: DdlContext,
+  expression: Expression,
+  columns: readonly ColumnInfo[],
+  { index, position, id, offset }: ExpressionPlace,
+): ColumnInfo {
+  if (expression.kind === 'column') throw sqlErrors.functionalIndexOnField();
+  const named = columns.filter((column) => column.isIndexExpression !== true);
+  checkExpression({ kind: 'functional index', name: index }, expression, named);
+  const isArray = expression.kind === 'cast' && expression.type.array === true;
+  if (isArray) checkElements(context, expression.type);
+  const type = expressionType(context, expression, named);
+  return {
+    ...plainColumn(offset, freeName(`_V$_${index}_${position}`, columns), isArray ? ARRAY : type),
+    ...(isArray && { elementType: type.class === 'string' ? { ...type, collation: AS_IN_JSON } : type }),
+    id: id as ColumnId,
+    generated: { text: expressionText(expression, named), stored: false },
+    invisible: true,
+    isIndexExpression: true,
+  };
+}
+
+/** Throws 1235. */
+function checkElements({ knowsArrays }: DdlContext, { name, length, charset }: CastType): void {
+  if (!ELEMENT_TYPES.has(name)) throw sqlErrors.notSupportedYet(`CAST-ing data to array of ${name.toUpperCase()}`);
+  if ((name === 'char' || name === 'binary') && (length === undefined || length > MAX_CHARACTERS))
+    throw sqlErrors.notSupportedYet('CAST-ing data to array of char/binary BLOBs');
+  if (charset !== undefined && charset !== 'utf8mb4' && charset !== 'binary')
+    throw sqlErrors.notSupportedYet('specifying charset for multi-valued index');
+  if (knowsArrays === false)
+    throw sqlErrors.notSupportedYet('multi-valued indexes while an older gateway is in the cluster');
+}
+
+function freeName(name: string, columns: readonly ColumnInfo[]): string {
+  const isTaken = (wanted: string): boolean =>
+    columns.some((column) => column.name.toLowerCase() === wanted.toLowerCase());
+  if (!isTaken(name)) return name;
+  for (let number = 2; ; number++) if (!isTaken(`${name}_${number}`)) return `${name}_${number}`;
+}
+
+/** Recomputes the hidden column's type after other columns have changed. Returns the same object if it is unchanged. */
+export function refreshedExpression(
+  context: DdlContext,
+  column: ColumnInfo,
+  columns: readonly ColumnInfo[],
+): ColumnInfo {
+  const named = columns.filter((other) => other.isIndexExpression !== true);
+  const type = expressionType(context, parseExpression(column.generated?.text ?? ''), named);
+  if (column.elementType !== undefined) return column;
+  const { name, length, scale, unsigned, collation } = column.type;
+  const isSame =
+    type.name === name &&
+    type.length === length &&
+    type.scale === scale &&
+    type.unsigned === unsigned &&
+    type.collation === collation;
+  return isSame ? column : { ...column, type };
+}
+
+/** Whether MySQL declares the column nullable. Shoal declares every hidden column so, whatever its expression. */
+export function isNullableInMysql(context: DdlContext, column: ColumnInfo, columns: readonly ColumnInfo[]): boolean {
+  if (column.isIndexExpression !== true || column.elementType !== undefined) return column.type.nullable;
+  const named = columns.filter((other) => other.isIndexExpression !== true);
+  return bindRowExpression(parseExpression(column.generated?.text ?? ''), '', named, context.environment).type.nullable;
+}
+
+function expressionType(context: DdlContext, expression: Expression, columns: readonly ColumnInfo[]): FieldType {
+  const { type } = bindRowExpression(expression, '', columns, context.environment);
+  if (type.class === 'json') throw sqlErrors.functionalIndexOnJsonOrGeometry();
+  if (type.class === 'string' || type.class === 'bytes') {
+    const isLong = type.name.endsWith('text') || type.name.endsWith('blob');
+    if (isLong || type.length > MAX_CHARACTERS) throw sqlErrors.functionalIndexOnLob();
+  }
+  return { ...type, collation: columnCollation(context, type.collation), nullable: true };
+}

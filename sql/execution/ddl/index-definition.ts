@@ -1,0 +1,234 @@
+/** Builds and validates the index definitions of CREATE and ALTER TABLE: columns, names and size limits. */
+
+import type { IndexId } from '../../../base/index.ts';
+import {
+  type ColumnInfo,
+  findCharset,
+  type IndexColumn,
+  type IndexInfo,
+  lacksSpatialEntries,
+  SPATIAL_INDEX_FORMAT,
+  sqlErrors,
+  type TableInfo,
+} from '../../../engine/index.ts';
+import type * as ddl from '../../../parser/index.ts';
+import type { Expression } from '../../../parser/index.ts';
+import type { DdlContext } from './ddl-context.ts';
+import { FUNCTIONAL_INDEX } from './functional-index.ts';
+
+const MAX_KEY_BYTES = 3072;
+const MAX_KEY_PARTS = 16;
+const MAX_NAME = 64;
+
+export interface IndexRequest {
+  readonly type: 'primary' | 'unique' | 'index' | 'fulltext' | 'spatial';
+  readonly name: string | undefined;
+  readonly parts: readonly ddl.KeyPart[];
+  readonly options: ddl.IndexOptions | undefined;
+  /** True for the implicit index of a foreign key. */
+  readonly implied?: boolean;
+}
+
+/** The table that the index is built for. */
+export interface IndexedTable {
+  columns(): readonly ColumnInfo[];
+  /** Adds the column for an expression at `position` of the index. */
+  addExpression(expression: Expression, index: string, position: number): ColumnInfo;
+}
+
+export function buildIndex(
+  request: IndexRequest,
+  table: IndexedTable,
+  existing: readonly IndexInfo[],
+  id: number,
+  {
+    indexesStopwords = false,
+    hasSpatialEntries = false,
+  }: Pick<DdlContext, 'indexesStopwords' | 'hasSpatialEntries'> = {},
+): IndexInfo {
+  const maxParts = request.type === 'spatial' ? 1 : MAX_KEY_PARTS;
+  if (request.parts.length > maxParts) throw sqlErrors.tooManyKeyParts(maxParts);
+  const isText = request.type === 'fulltext' || request.type === 'spatial';
+  if ((isText || request.options?.using === 'hash') && request.parts.some(({ descending }) => descending)) {
+    throw sqlErrors.wrongUsage('spatial/fulltext/hash index', 'explicit index order');
+  }
+  const name = request.type === 'primary' ? 'PRIMARY' : indexName(request, existing);
+  const seen = new Set<number>();
+  const parts = request.parts.map((part, position) => {
+    const built =
+      part.kind === 'expression'
+        ? expressionPart(part, request.type, table, name, position)
+        : buildPart(part, table.columns(), request.type);
+    if (seen.has(built.columnOffset)) throw sqlErrors.dupFieldName(partName(part));
+    seen.add(built.columnOffset);
+    return built;
+  });
+  const columns = table.columns();
+  const isOfGeometries = parts.every(({ columnOffset }) => columns[columnOffset]?.type.geometry !== undefined);
+  if (request.options?.using === 'rtree' && !isOfGeometries) throw sqlErrors.spatialMustHaveGeometry();
+  const arrays = parts.filter(({ columnOffset }) => columns[columnOffset]?.elementType !== undefined);
+  if (arrays.length > 1) throw sqlErrors.notSupportedYet('more than one multi-valued key part per index');
+  if (arrays.length > 0 && parts.some(({ descending }) => descending))
+    throw sqlErrors.wrongUsage('multi-valued index', 'explicit index order');
+  if (!isText) checkLength(parts, columns);
+  if (request.type === 'primary') checkPrimary(parts, columns, existing, request);
+  return {
+    id: id as IndexId,
+    name,
+    columns: parts,
+    unique: request.type === 'primary' || request.type === 'unique',
+    primary: request.type === 'primary',
+    invisible: request.options?.visible === false,
+    kind: isText ? request.type : arrays.length > 0 ? 'array' : 'btree',
+    comment: request.options?.comment ?? '',
+    state: 'public',
+    ...(request.implied === true ? { implied: true } : {}),
+    ...(request.options?.using === 'btree' ? { namesBtree: true } : {}),
+    ...(request.type === 'fulltext' ? { hasWords: true } : {}),
+    ...(request.type === 'fulltext' && indexesStopwords ? { hasStopwords: true } : {}),
+    ...(request.type === 'spatial' && hasSpatialEntries ? { spatialFormat: SPATIAL_INDEX_FORMAT } : {}),
+    ...(parserOf(request) === undefined ? {} : { parser: parserOf(request) }),
+  };
+}
+
+/** Replaces each SPATIAL index that has no entries with a new one of the same definition, which will be backfilled. */
+export function withSpatialEntries(table: TableInfo): TableInfo {
+  let { nextIndexId } = table;
+  const indexes = table.indexes.map((index) =>
+    lacksSpatialEntries(index)
+      ? { ...index, id: nextIndexId++ as IndexId, spatialFormat: SPATIAL_INDEX_FORMAT }
+      : index,
+  );
+  return { ...table, indexes, nextIndexId };
+}
+
+/** Returns the full-text parser. Throws 1128 if it is unknown. */
+function parserOf({ type, options }: IndexRequest): IndexInfo['parser'] {
+  const name = type === 'fulltext' ? options?.parser : undefined;
+  if (name === undefined) return undefined;
+  if (name.toLowerCase() !== 'ngram') throw sqlErrors.functionNotDefined(name);
+  return 'ngram';
+}
+
+function partName(part: ddl.KeyPart): string {
+  return part.kind === 'column' ? part.name.name : '';
+}
+
+function expressionPart(
+  part: Extract<ddl.KeyPart, { kind: 'expression' }>,
+  type: IndexRequest['type'],
+  table: IndexedTable,
+  index: string,
+  position: number,
+): IndexColumn {
+  if (type === 'primary') throw sqlErrors.functionalIndexPrimaryKey();
+  if (type === 'fulltext') throw sqlErrors.fulltextFunctionalIndex();
+  if (type === 'spatial') throw sqlErrors.spatialFunctionalIndex();
+  const { offset } = table.addExpression(part.expression, index, position);
+  return { columnOffset: offset, prefixLength: -1, descending: part.descending };
+}
+
+function buildPart(
+  part: Extract<ddl.KeyPart, { kind: 'column' }>,
+  columns: readonly ColumnInfo[],
+  indexType: IndexRequest['type'],
+): IndexColumn {
+  const column = columns.find((candidate) => candidate.name.toLowerCase() === part.name.name.toLowerCase());
+  if (column === undefined || column.isIndexExpression === true) throw sqlErrors.keyColumnDoesNotExist(part.name.name);
+  if (part.length === 0) throw sqlErrors.keyPart0(column.name);
+  const { type } = column;
+  const isText = indexType === 'fulltext' || indexType === 'spatial';
+  if (!isText || type.class === 'json') checkKeyColumn(column, part.length !== undefined);
+  if (indexType === 'fulltext' && type.class !== 'string') throw sqlErrors.badFtColumn(column.name);
+  if (indexType === 'spatial') checkSpatialColumn(column);
+  const isString = type.class === 'string' || type.class === 'bytes';
+  const isBlob = isLongString(column);
+  if (isString && !isBlob && type.length === 0) throw sqlErrors.wrongKeyColumn(column.name);
+  if (part.length !== undefined && (!isString || (!isBlob && part.length > type.length))) throw sqlErrors.wrongSubKey();
+  const isWhole = part.length === undefined || (!isBlob && part.length === type.length) || isText;
+  return {
+    columnOffset: column.offset,
+    prefixLength: isWhole ? -1 : (part.length ?? -1),
+    descending: part.descending,
+  };
+}
+
+/** A vector is stored as bytes like a geometry, but cannot have a spatial index. */
+function checkSpatialColumn({ declaredType, type }: ColumnInfo): void {
+  if (declaredType === undefined || declaredType === 'vector') throw sqlErrors.spatialMustHaveGeometry();
+  if (type.nullable) throw sqlErrors.spatialCantHaveNull();
+}
+
+export function isLongString({ type }: ColumnInfo): boolean {
+  const isString = type.class === 'string' || type.class === 'bytes';
+  return isString && !['char', 'varchar', 'binary', 'varbinary'].includes(type.name);
+}
+
+/** Throws 3152 for JSON and 1170 for TEXT and BLOB without a length: such columns cannot be part of a key. */
+export function checkKeyColumn(column: ColumnInfo, hasLength: boolean): void {
+  if (column.type.class === 'json') throw sqlErrors.jsonUsedAsKey(column.name);
+  if (!hasLength && isLongString(column)) throw sqlErrors.blobKeyWithoutLength(column.name);
+}
+
+function checkLength(parts: readonly IndexColumn[], columns: readonly ColumnInfo[]): void {
+  let total = 0;
+  for (const part of parts) {
+    const column = columns.find(({ offset }) => offset === part.columnOffset);
+    const type = column?.elementType ?? column?.type;
+    if (type === undefined || (type.class !== 'string' && type.class !== 'bytes')) {
+      total += 8;
+      continue;
+    }
+    const perCharacter = type.class === 'string' ? (findCharset(type.charset.name)?.maxBytes ?? 1) : 1;
+    total += (part.prefixLength >= 0 ? part.prefixLength : type.length) * perCharacter;
+  }
+  if (total > MAX_KEY_BYTES) throw sqlErrors.tooLongKey(MAX_KEY_BYTES);
+}
+
+function checkPrimary(
+  parts: readonly IndexColumn[],
+  columns: readonly ColumnInfo[],
+  existing: readonly IndexInfo[],
+  request: IndexRequest,
+): void {
+  if (existing.some((index) => index.primary)) throw sqlErrors.multiplePriKey();
+  for (const part of parts) {
+    const column = columns.find((candidate) => candidate.offset === part.columnOffset);
+    if (column?.type.nullable === true) throw sqlErrors.primaryCantHaveNull();
+  }
+  if (request.options?.visible === false) throw sqlErrors.pkIndexCantBeInvisible();
+}
+
+/** Returns the given name, or else the first column's name, with a numeric suffix if that is taken. */
+function indexName(request: IndexRequest, existing: readonly IndexInfo[]): string {
+  const taken = (name: string): boolean => existing.some((index) => index.name.toLowerCase() === name.toLowerCase());
+  if (request.name !== undefined) {
+    if (request.name.length > MAX_NAME) throw sqlErrors.tooLongIdent(request.name);
+    if (/^$|^primary$| $/i.test(request.name)) throw sqlErrors.wrongNameForIndex(request.name);
+    if (taken(request.name)) throw sqlErrors.dupKeyName(request.name);
+    return request.name;
+  }
+  const [first] = request.parts;
+  const base = first?.kind === 'column' ? partName(first) : FUNCTIONAL_INDEX;
+  if (!taken(base) && base.toLowerCase() !== 'primary') return base;
+  for (let number = 2; ; number++) if (!taken(`${base}_${number}`)) return `${base}_${number}`;
+}
+
+/** Raises warning 1831 for each new index (one not in `old`) that duplicates an earlier one. */
+export function warnOfDuplicateIndexes(
+  { statement }: DdlContext,
+  database: string,
+  { name, indexes, columns }: TableInfo,
+  old: readonly IndexInfo[] = [],
+): void {
+  const seen = new Set<string>();
+  for (const index of indexes.toSorted((left, right) => left.id - right.id)) {
+    if (index.primary || index.columns.some((part) => columns[part.columnOffset]?.isIndexExpression === true)) continue;
+    const form = JSON.stringify([index.kind, index.unique, index.columns]);
+    if (seen.has(form) && !old.some(({ id }) => id === index.id)) {
+      const { errno, message } = sqlErrors.dupIndex(index.name, database, name);
+      statement.warn({ level: 'Warning', errno, message });
+    }
+    seen.add(form);
+  }
+}

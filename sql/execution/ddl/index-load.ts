@@ -1,0 +1,431 @@
+/**
+ * Index backfill: writes the entries of a new index for the existing rows, without locking any row. The index is
+ * already in the write-only state, so concurrent writers maintain it too.
+ *
+ * The rows are processed in batches ("windows") of a size that the storage suggests. Each window is read at one
+ * timestamp, sorted in index order and written as one `BulkWrite`.
+ * - If a transaction changed a row after that read, it also wrote or deleted the row's entry. The bulk write then
+ *   either leaves that entry alone, or fails with a conflict and the window is read again.
+ * - A transaction that changes the row after the bulk write gets a later commit timestamp (`Transaction.shareKeys`).
+ * - An entry that the bulk write rejects is checked and written in a separate transaction.
+ */
+
+import {
+  type Key,
+  type KeyRange,
+  type KvPair,
+  nextKey,
+  readBinary,
+  reportIfBug,
+  type ValueOrPromise,
+} from '../../../base/index.ts';
+import {
+  appendIntHandles,
+  type Batch,
+  columnExpressions,
+  type Datum,
+  decodeIntHandle,
+  type EvaluationContext,
+  emptyVectors,
+  encodeIntHandle,
+  type FieldType,
+  type FixedWidthPairs,
+  fieldTypes,
+  type Handle,
+  IndexCodec,
+  type IndexInfo,
+  indexRange,
+  nullRow,
+  type Operator,
+  type PackedRows,
+  type RowDecoder,
+  recordRange,
+  Sort,
+  spatialKeyOf,
+  type TableInfo,
+} from '../../../engine/index.ts';
+import {
+  type BulkWrite,
+  type Scanner,
+  type Snapshot,
+  type Storage,
+  TransactionError,
+} from '../../../tikv-lite/index.ts';
+import type { TableCodec } from '../../schema/table/table-codec.ts';
+import { isEmptyRange } from '../../schema/table/table-scan.ts';
+import { TableWriter } from '../../schema/table/table-writer.ts';
+
+/** The number of rows per read. */
+const PAGE_ROWS = 1024;
+/** The size limits of one ingested batch, and the number of batches in flight. */
+const PIECE = 1024;
+const PIECE_BYTES = 64 * 1024;
+const MAX_UNDER_WAY = 8;
+/** A window is halved after each conflict, down to this size. */
+const MIN_WINDOW_ROWS = 16;
+const ROW_TRANSACTION_BYTES = 1 << 20;
+
+export interface IndexLoad {
+  readonly storage: Storage;
+  readonly evaluation: EvaluationContext;
+  /** Reports progress. If `position` is given, the rows below that key are in all indexes, and a later load may start there. */
+  reached?(rows: number, position?: Key): Promise<void> | undefined;
+}
+
+/** Returns the number of rows from the key `from` on. Throws 1062 if a unique index has duplicates. */
+export async function loadIndexes(
+  load: IndexLoad,
+  table: TableInfo,
+  [first, ...others]: readonly IndexInfo[],
+  from?: Key,
+): Promise<number> {
+  if (first === undefined) return 0;
+  const { storage } = load;
+  const all = recordRange(table.id);
+  // The index is usually empty. Reading it once caches that fact, so the store need not check it for each batch.
+  for (const { id } of [first, ...others])
+    await isEmptyRange(storage.snapshot(await storage.currentTs()), indexRange(table.id, id));
+  let rows = 0;
+  const loadOf = (index: IndexInfo): WindowLoader =>
+    new WindowLoader({ ...load, reached: (inWindow) => load.reached?.(rows + inWindow) }, table, index);
+  const finish = async (window: Window): Promise<void> => {
+    if (!(await window.isCommitted)) await loadOf(first).loadAll(window.range, window.rows >> 1);
+    for (const index of others) await loadOf(index).loadAll(window.range);
+    rows += window.rows;
+    if (window.next !== undefined) await load.reached?.(rows, window.next);
+  };
+  // The next window is read while the previous one commits.
+  let window = await loadOf(first).load({ start: from ?? all.start, end: all.end });
+  while (window.next !== undefined) {
+    const following = await loadOf(first).load({ start: window.next, end: all.end });
+    await finish(window);
+    window = following;
+  }
+  await finish(window);
+  return rows;
+}
+
+interface Window {
+  readonly range: KeyRange;
+  readonly rows: number;
+  /** The key at which the next window starts, or undefined after the last one. */
+  readonly next: Key | undefined;
+  /** Resolves to false after a write conflict. */
+  readonly isCommitted: Promise<boolean>;
+}
+
+class WindowLoader {
+  readonly #load: IndexLoad;
+  readonly #writer: TableWriter;
+  readonly #index: IndexCodec;
+
+  constructor(load: IndexLoad, table: TableInfo, index: IndexInfo) {
+    this.#load = load;
+    this.#writer = new TableWriter(table);
+    this.#index = this.#writer.codec.indexCodec(index);
+  }
+
+  /** Loads a range window by window, and repeats each window that conflicts with fewer rows. */
+  async loadAll({ start, end }: KeyRange, maxRows = Number.POSITIVE_INFINITY): Promise<void> {
+    for (let from: Key | undefined = start, limit = maxRows; from !== undefined; ) {
+      const window: Window = await this.load({ start: from, end }, Math.max(MIN_WINDOW_ROWS, limit));
+      if (await window.isCommitted) from = window.next;
+      else limit = window.rows >> 1;
+    }
+  }
+
+  /** Writes the entries of the first window of a range and begins to commit them. */
+  async load(range: KeyRange, maxRows = Number.POSITIVE_INFINITY): Promise<Window> {
+    const { storage, evaluation } = this.#load;
+    const ts = await storage.currentTs();
+    const bulk = storage.beginBulkWrite(ts);
+    const limit = Math.min(maxRows, bulk.preferredPairs);
+    try {
+      const rows = new IndexedRows(storage.snapshot(ts), range, limit, this.#writer.codec, this.#index, evaluation);
+      await this.#writeSorted(rows, bulk);
+      const isCommitted = committed(bulk.commit());
+      // The caller may fail for another reason before it awaits this.
+      isCommitted.catch(reportIfBug);
+      const next = rows.rest;
+      return { range: { start: range.start, end: next ?? range.end }, rows: rows.count, next, isCommitted };
+    } catch (error) {
+      await bulk.abort();
+      throw error;
+    }
+  }
+
+  async #writeSorted(rows: IndexedRows, bulk: BulkWrite): Promise<void> {
+    const { evaluation } = this.#load;
+    const keys = columnExpressions(rows.output);
+    const { columns } = this.#index.index;
+    const items = columns.map(({ descending }, i) => ({ expression: keys[i]!, descending: descending === true }));
+    const sorted = new Sort(rows, items, evaluation);
+    const entries = new EntryWriter(this.#load, this.#writer, this.#index, bulk);
+    try {
+      await sorted.open();
+      for (let batch = await sorted.next(); batch !== null; batch = await sorted.next()) {
+        await entries.add(batch);
+        evaluation.checkInterrupted();
+        await evaluation.yieldIfDue?.();
+      }
+      await entries.finish();
+    } finally {
+      await entries.settled();
+      await sorted.close();
+    }
+  }
+}
+
+/** Returns false if the commit met a write conflict. */
+async function committed(commit: ValueOrPromise<unknown>): Promise<boolean> {
+  try {
+    await commit;
+    return true;
+  } catch (error) {
+    if (error instanceof TransactionError && error.kind === 'write-conflict') return false;
+    throw error;
+  }
+}
+
+/**
+ * An operator that outputs the indexed columns of each row, followed by its handle. An integer handle is output as a
+ * number, and the geometry of a spatial index as its spatial key.
+ */
+class IndexedRows implements Operator {
+  readonly output: readonly FieldType[];
+  readonly #scanner: Scanner;
+  readonly #codec: TableCodec;
+  readonly #decoder: RowDecoder;
+  readonly #evaluation: EvaluationContext;
+  readonly #limit: number;
+  readonly #isSpatial: boolean;
+  #lastHandle: Datum | undefined;
+  count = 0;
+
+  constructor(
+    snapshot: Snapshot,
+    range: KeyRange,
+    limit: number,
+    codec: TableCodec,
+    { columnOffsets: offsets, index }: IndexCodec,
+    evaluation: EvaluationContext,
+  ) {
+    const { table } = codec;
+    this.output = [
+      ...offsets.map((offset) => table.columns[offset]!.type),
+      table.isCommonHandle ? fieldTypes.longtext() : fieldTypes.bigint(),
+    ];
+    this.#scanner = snapshot.scan(range, Number.isFinite(limit) ? { limit } : {});
+    this.#limit = limit;
+    this.#isSpatial = index.kind === 'spatial';
+    this.#codec = codec;
+    this.#decoder = codec.decoder(offsets);
+    this.#evaluation = evaluation;
+  }
+
+  /** The key at which the unread rows start, or undefined if the range was read to its end. */
+  get rest(): Key | undefined {
+    return this.count < this.#limit ? undefined : nextKey(this.#codec.recordKey(handleOf(this.#lastHandle!)));
+  }
+
+  open(): void {}
+
+  async next(): Promise<Batch | null> {
+    const wanted = Math.min(PAGE_ROWS, this.#limit - this.count);
+    if (wanted <= 0) return null;
+    const { timeZone } = this.#evaluation;
+    const { isCommonHandle } = this.#codec.table;
+    const columns = emptyVectors(this.output.length);
+    const handles = columns[columns.length - 1]!;
+    const packed = await this.#scanner.nextPacked?.(wanted);
+    if (packed !== undefined) {
+      this.#decoder.appendAll(columns.slice(0, -1), packed, timeZone);
+      if (isCommonHandle) appendCommonHandles(handles, packed, this.#codec.recordPrefix.length);
+      else appendIntHandles(handles, packed);
+      packed.release?.();
+    } else {
+      for (const { key, value } of await this.#scanner.next(wanted)) {
+        const handle = this.#codec.handleOf(key);
+        const values = this.#decoder.decode(handle, value, timeZone);
+        for (let i = 0; i < values.length; i++) columns[i]!.push(values[i]!);
+        handles.push(isCommonHandle ? handle : decodeIntHandle(handle));
+      }
+    }
+    if (handles.length === 0) return null;
+    if (this.#isSpatial) columns[0] = columns[0]!.map(spatialKeyOf);
+    this.count += handles.length;
+    this.#lastHandle = handles.at(-1);
+    return {
+      length: handles.length,
+      columns: columns.map((values, i) => ({ kind: 'plain', type: this.output[i]!, values })),
+    };
+  }
+
+  close(): ValueOrPromise<void> {
+    this.#scanner.close();
+  }
+}
+
+/** Converts a value of the last column of `IndexedRows`. */
+function handleOf(value: Datum): Handle {
+  return typeof value === 'string' ? (value as Handle) : encodeIntHandle(value as number | bigint);
+}
+
+/** `start` is the offset of the handle within a record key. */
+function appendCommonHandles(handles: Datum[], { bytes, places, count }: PackedRows, start: number): void {
+  for (let at = 0; at < 4 * count; at += 4) handles.push(readBinary(bytes, places[at]! + start, places[at + 1]!));
+}
+
+interface Piece {
+  readonly pairs: KvPair[];
+  /** For a unique index, the row handle of each key. */
+  readonly handles: Map<Key, Handle> | undefined;
+  sizeBytes: number;
+  /** False if the batch needs sorting. Rows with equal column values may arrive out of key order. */
+  isInOrder: boolean;
+}
+
+/** Encodes sorted rows as index entries and hands them to a bulk write, several batches at a time. */
+class EntryWriter {
+  readonly codec: IndexCodec;
+  readonly #load: IndexLoad;
+  readonly #writer: TableWriter;
+  readonly #bulk: BulkWrite;
+  /** A reusable row in which only the indexed columns are set. */
+  readonly #values: Datum[];
+  readonly #offsets: readonly number[];
+  #piece: Piece;
+  #lastKey = '' as Key;
+  #rows = 0;
+  readonly #underWay: Promise<void>[] = [];
+
+  constructor(load: IndexLoad, writer: TableWriter, codec: IndexCodec, bulk: BulkWrite) {
+    this.#load = load;
+    this.#writer = writer;
+    // The geometries of a spatial index have already been replaced by their keys.
+    this.codec = codec.index.kind === 'spatial' ? new IndexCodec(writer.table, codec.index) : codec;
+    this.#bulk = bulk;
+    this.#offsets = this.codec.columnOffsets;
+    this.#values = nullRow(writer.table.columns.length);
+    this.#piece = this.#newPiece();
+  }
+
+  #newPiece(): Piece {
+    return { pairs: [], handles: this.codec.index.unique ? new Map() : undefined, sizeBytes: 0, isInOrder: true };
+  }
+
+  /** Adds rows of `IndexedRows`, which must arrive in index order. */
+  async add(batch: Batch): Promise<void> {
+    const even = this.codec.encodeEvenly(batch);
+    if (even !== undefined) {
+      await this.#write();
+      return this.#send(this.#ingestEven(even));
+    }
+    for (let row = this.#fill(batch, 0); row < batch.length; row = this.#fill(batch, row)) await this.#write();
+  }
+
+  /** Encodes rows until the batch is full, and returns the first row not consumed. */
+  #fill({ length, columns }: Batch, from: number): number {
+    const { timeZone } = this.#load.evaluation;
+    const handles = columns[columns.length - 1]!.values;
+    const { codec } = this;
+    const piece = this.#piece;
+    const values = this.#values;
+    const offsets = this.#offsets;
+    const end = Math.min(length, from + PIECE - piece.pairs.length);
+    let row = from;
+    for (; row < end && piece.sizeBytes < PIECE_BYTES; row++) {
+      for (let i = 0; i < offsets.length; i++) values[offsets[i]!] = columns[i]!.values[row]!;
+      const handle = handleOf(handles[row]!);
+      const entry = codec.encode(values, handle, timeZone);
+      const { key } = entry;
+      if (entry.distinct) this.#claim(key, handle);
+      if (key < this.#lastKey) piece.isInOrder = false;
+      this.#lastKey = key;
+      piece.pairs.push(entry);
+      piece.sizeBytes += key.length + entry.value.length;
+    }
+    return row;
+  }
+
+  /** Checks a unique key. With a prefix index, equal keys may not be adjacent. */
+  #claim(key: Key, handle: Handle): void {
+    const { handles } = this.#piece;
+    if (key === this.#lastKey || handles?.has(key) === true)
+      throw this.#writer.dupEntry({ handle, values: this.#values.slice() }, this.codec);
+    handles?.set(key, handle);
+  }
+
+  async #write(): Promise<void> {
+    const piece = this.#piece;
+    if (piece.pairs.length === 0) return;
+    this.#piece = this.#newPiece();
+    await this.#send(this.#ingest(piece));
+  }
+
+  async #send(written: Promise<void>): Promise<void> {
+    // A failure is reported when the promise is awaited later.
+    written.catch(reportIfBug);
+    this.#underWay.push(written);
+    if (this.#underWay.length >= MAX_UNDER_WAY) await this.#underWay.shift();
+    await this.#load.reached?.(this.#rows);
+    await this.#load.evaluation.yieldIfDue?.();
+  }
+
+  async #ingestEven(pairs: FixedWidthPairs): Promise<void> {
+    const rejected = await this.#bulk.write(pairs, false);
+    if (rejected.length > 0) await this.#writeRejected(pairs.toPairs(), rejected);
+    this.#rows += pairs.count;
+  }
+
+  async #ingest({ pairs, handles, isInOrder }: Piece): Promise<void> {
+    if (!isInOrder) pairs.sort((left, right) => (left.key < right.key ? -1 : 1));
+    const distinct = handles === undefined || handles.size === 0 ? [] : pairs.filter(({ key }) => handles.has(key));
+    const others = distinct.length === 0 ? pairs : pairs.filter(({ key }) => handles?.has(key) !== true);
+    if (others.length > 0) await this.#writeRejected(others, await this.#bulk.write(others, false));
+    if (distinct.length > 0) await this.#writeRejected(distinct, await this.#bulk.write(distinct, true));
+    this.#rows += pairs.length;
+  }
+
+  async #writeRejected(pairs: readonly KvPair[], rejected: readonly Key[]): Promise<void> {
+    if (rejected.length === 0) return;
+    const keys = new Set(rejected);
+    for (const { key, value } of pairs) {
+      if (!keys.has(key)) continue;
+      const handle = this.codec.decodeHandle(key, value);
+      while (!(await this.#writeEntryOf(handle))) this.#load.evaluation.checkInterrupted();
+    }
+  }
+
+  /** Writes the entry of the row as it is now. Returns false after a write conflict. Throws 1062. */
+  async #writeEntryOf(handle: Handle): Promise<boolean> {
+    const { storage, evaluation } = this.#load;
+    const { codec } = this.#writer;
+    const ts = await storage.currentTs();
+    const transaction = storage.begin(ts, { mode: 'optimistic', maxMemoryBytes: ROW_TRANSACTION_BYTES });
+    try {
+      const record = await transaction.get(codec.recordKey(handle));
+      if (record === undefined) return true;
+      const values = codec.rowDecoder().decode(handle, record, evaluation.timeZone);
+      await this.#writer.addEntry(
+        transaction,
+        codec.indexCodec(this.codec.index),
+        { handle, values },
+        evaluation.timeZone,
+      );
+      return await committed(transaction.commit());
+    } finally {
+      await transaction.rollback();
+    }
+  }
+
+  async finish(): Promise<void> {
+    await this.#write();
+    await Promise.all(this.#underWay);
+  }
+
+  /** Resolves when all writes in flight have succeeded or failed. */
+  async settled(): Promise<void> {
+    await Promise.allSettled(this.#underWay);
+  }
+}

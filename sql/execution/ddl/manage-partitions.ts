@@ -1,0 +1,271 @@
+/**
+ * ALTER TABLE … ADD, DROP, TRUNCATE, COALESCE, REORGANIZE and REBUILD PARTITION. The key ranges of removed partitions
+ * are discarded, and rows are copied only if they may belong to another partition afterwards. Writers are blocked
+ * throughout.
+ */
+
+import type { TableId } from '../../../base/index.ts';
+import {
+  type PartitionInfo,
+  type PartitioningInfo,
+  recordRange,
+  sqlErrors,
+  storedIds,
+  type TableInfo,
+  tableRange,
+} from '../../../engine/index.ts';
+import type * as ddl from '../../../parser/index.ts';
+import type { SchemaEdit } from '../../schema/catalog/catalog.ts';
+import { beginCopy, endCopy } from '../../schema/catalog/unfinished-changes.ts';
+import { emptyPartitions } from '../../schema/partition/new-ranges.ts';
+import { boundKey, partitionFunction } from '../../schema/partition/partition-function.ts';
+import { copyTable } from './backfill.ts';
+import { changeSchema, type DdlContext, databaseFor } from './ddl-context.ts';
+import { checkPartitioning, MAX_PARTITIONS, PartitionBuilder } from './partition-definition.ts';
+
+type Action = ddl.AlterTableAction;
+type ActionOf<K extends Action['kind']> = Extract<Action, { readonly kind: K }>;
+
+export type PartitionAction = ActionOf<
+  | 'add-partition'
+  | 'drop-partition'
+  | 'truncate-partition'
+  | 'coalesce-partition'
+  | 'reorganize-partition'
+  | 'maintain-partition'
+>;
+
+const KINDS: ReadonlySet<Action['kind']> = new Set([
+  'add-partition',
+  'drop-partition',
+  'truncate-partition',
+  'coalesce-partition',
+  'reorganize-partition',
+  'maintain-partition',
+]);
+
+export function isPartitionAction(action: Action): action is PartitionAction {
+  return KINDS.has(action.kind);
+}
+
+interface Managed {
+  readonly partitioning: PartitioningInfo;
+  /** The old partitions whose rows must be redistributed. They are not part of the new partitioning. */
+  readonly moved: readonly PartitionInfo[];
+}
+
+/** `table` must be current and have no writers. Throws MySQL's errors for invalid actions. */
+export async function managePartitions(
+  context: DdlContext,
+  database: string,
+  table: TableInfo,
+  action: PartitionAction,
+): Promise<void> {
+  const { partitioning } = table;
+  if (partitioning === undefined) throw sqlErrors.partitionMgmtOnNonpartitioned();
+  // A dry run with placeholder ids reports errors before anything is written.
+  const planned = manage(context, table, partitioning, action, () => 0);
+  if (planned === undefined) return;
+  const { storage } = context.catalog;
+  const copyIds: number[] = [];
+  const isCopying = planned.moved.length > 0;
+  const replace = (schema: SchemaEdit, next: PartitioningInfo): void => {
+    const { info } = databaseFor(schema, context, database);
+    const kept = new Set<number>(storedIds({ ...table, partitioning: next }));
+    schema.putTable(info, { ...table, partitioning: next });
+    for (const id of storedIds(table)) if (!kept.has(id)) schema.discard(tableRange(id));
+  };
+  if (!isCopying) {
+    await changeSchema(context, (schema) => {
+      const made = manage(context, table, partitioning, action, () => schema.allocateId());
+      if (made !== undefined) replace(schema, made.partitioning);
+    });
+    // The number of removed rows is unknown, so the row count is invalidated.
+    if (action.kind !== 'add-partition') context.catalog.statistics.forget(table.id);
+    return;
+  }
+  const made = await changeSchema(context, (schema) => {
+    const nextId = (): number => {
+      const id = beginCopy(schema, table.id);
+      copyIds.push(id);
+      return id;
+    };
+    return manage(context, table, partitioning, action, nextId) as Managed;
+  });
+  let mayBeSwapped = false;
+  try {
+    const ranges = made.moved.flatMap(leafIds).map(recordRange);
+    const after = { ...table, partitioning: made.partitioning };
+    const { timeZone } = context.statement.evaluation;
+    await copyTable(storage, table, after, (row) => [...row], timeZone, ranges);
+    await changeSchema(context, (schema) => {
+      replace(schema, made.partitioning);
+      endCopy(schema, ...copyIds);
+      mayBeSwapped = true;
+    });
+  } catch (error) {
+    await context.catalog.unfinished.abandonCopies(copyIds, { mayBeSwapped });
+    throw error;
+  }
+}
+
+function leafIds(partition: PartitionInfo): readonly TableId[] {
+  return partition.subpartitions.length === 0 ? [partition.id] : partition.subpartitions.map(({ id }) => id);
+}
+
+/** Computes the new partitioning, or returns undefined if nothing changes. */
+function manage(
+  context: DdlContext,
+  table: TableInfo,
+  before: PartitioningInfo,
+  action: PartitionAction,
+  nextId: () => number,
+): Managed | undefined {
+  const { partitions } = before;
+  const isListed = before.method === 'range' || before.method === 'list';
+  const checked = (next: readonly PartitionInfo[], moved: readonly PartitionInfo[]): Managed => {
+    const partitioning = { ...before, partitions: next };
+    checkPartitioning(table, partitioning);
+    return { partitioning, moved };
+  };
+  const define = (definitions: readonly ddl.PartitionDefinition[]): readonly PartitionInfo[] => {
+    const builder = new PartitionBuilder(context, table, nextId);
+    const perPartition = partitions[0]?.subpartitions.length ?? 0;
+    if (definitions.some(({ subpartitions: { length } }) => length > 0 && length !== perPartition)) {
+      throw perPartition === 0 ? sqlErrors.subpartition() : sqlErrors.addPartitionSubpart();
+    }
+    return definitions.map((definition) => builder.partition(before, definition, perPartition));
+  };
+  switch (action.kind) {
+    case 'add-partition': {
+      const { definitions, count } = action;
+      if (isListed) {
+        if (definitions.length === 0) throw sqlErrors.partitionsMustBeDefined(before.method.toUpperCase());
+        return checked([...partitions, ...define(definitions)], []);
+      }
+      const added = count ?? definitions.length;
+      if (added === 0) throw sqlErrors.addPartitionNoNewPartition();
+      if (partitions.length + added > MAX_PARTITIONS) throw sqlErrors.tooManyPartitions();
+      const named =
+        definitions.length > 0
+          ? define(definitions)
+          : Array.from({ length: added }, (_, i) => {
+              const builder = new PartitionBuilder(context, table, nextId);
+              return builder.counted(`p${partitions.length + i}`);
+            });
+      const whole = emptyPartitions(before, nextId).partitions;
+      const listing = definitions.length > 0 ? 'names' : before.listing === 'names' ? 'names' : 'number';
+      const made = checked([...whole, ...named], partitions);
+      return { ...made, partitioning: { ...made.partitioning, listing } };
+    }
+    case 'coalesce-partition': {
+      if (isListed) throw sqlErrors.coalesceOnlyOnHashPartition();
+      if (action.count === 0) throw sqlErrors.coalescePartitionNoPartition();
+      if (action.count >= partitions.length) throw sqlErrors.dropLastPartition();
+      const whole = emptyPartitions({ ...before, partitions: partitions.slice(0, -action.count) }, nextId).partitions;
+      const made = checked(whole, partitions);
+      const listing = before.listing === 'names' ? 'names' : 'number';
+      return { ...made, partitioning: { ...made.partitioning, listing } };
+    }
+    case 'drop-partition': {
+      if (!isListed) throw sqlErrors.onlyOnRangeListPartition('DROP');
+      const dropped = findAll(partitions, action.partitions, 'DROP');
+      if (dropped.size === partitions.length) throw sqlErrors.dropLastPartition();
+      return checked(
+        partitions.filter((partition) => !dropped.has(partition)),
+        [],
+      );
+    }
+    case 'truncate-partition':
+      return { partitioning: truncated(table, before, action.partitions, nextId), moved: [] };
+    case 'maintain-partition': {
+      if (action.partitions !== 'all') findAll(partitions, action.partitions, action.operation.toUpperCase());
+      return undefined;
+    }
+    case 'reorganize-partition':
+      return reorganized(table, before, action, define, checked);
+  }
+}
+
+function findAll(
+  partitions: readonly PartitionInfo[],
+  names: readonly ddl.Identifier[],
+  verb: string,
+): ReadonlySet<PartitionInfo> {
+  const found = new Set<PartitionInfo>();
+  for (const { name } of names) {
+    const partition = partitions.find((candidate) => candidate.name.toLowerCase() === name.toLowerCase());
+    if (partition === undefined || found.has(partition)) throw sqlErrors.dropPartitionNonExistent(verb);
+    found.add(partition);
+  }
+  return found;
+}
+
+/** Gives the named partitions or subpartitions new, empty key ranges. */
+function truncated(
+  table: TableInfo,
+  before: PartitioningInfo,
+  names: ddl.PartitionNames,
+  nextId: () => number,
+): PartitioningInfo {
+  const wanted = names === 'all' ? undefined : new Set(names.map(({ name }) => name.toLowerCase()));
+  const known = new Set(
+    before.partitions
+      .flatMap((partition) => [partition, ...partition.subpartitions])
+      .map(({ name }) => name.toLowerCase()),
+  );
+  const unknown = names === 'all' ? undefined : names.find(({ name }) => !known.has(name.toLowerCase()));
+  if (unknown !== undefined) throw sqlErrors.unknownPartition(unknown.name, table.name);
+  const isWanted = ({ name }: { readonly name: string }): boolean => wanted?.has(name.toLowerCase()) ?? true;
+  const empty = <P extends { readonly id: TableId }>(part: P): P => ({ ...part, id: nextId() as TableId });
+  return {
+    ...before,
+    partitions: before.partitions.map((partition) => {
+      const isWhole = isWanted(partition);
+      const next = isWhole ? empty(partition) : partition;
+      const subpartitions = partition.subpartitions.map((part) => (isWhole || isWanted(part) ? empty(part) : part));
+      return { ...next, subpartitions };
+    }),
+  };
+}
+
+function reorganized(
+  table: TableInfo,
+  before: PartitioningInfo,
+  { partitions: names, into }: ActionOf<'reorganize-partition'>,
+  define: (definitions: readonly ddl.PartitionDefinition[]) => readonly PartitionInfo[],
+  checked: (next: readonly PartitionInfo[], moved: readonly PartitionInfo[]) => Managed,
+): Managed | undefined {
+  const { partitions, method } = before;
+  const isListed = method === 'range' || method === 'list';
+  if (names.length === 0) {
+    if (isListed || before.listing === 'names') throw sqlErrors.reorgNoParam();
+    return undefined;
+  }
+  if (names.length > partitions.length) throw sqlErrors.reorgPartitionNotExist();
+  if (!isListed && names.length !== into.length) throw sqlErrors.reorgHashOnlyOnSameNo();
+  const moved = [...findAll(partitions, names, 'REORGANIZE')];
+  const places = moved.map((partition) => partitions.indexOf(partition)).sort((left, right) => left - right);
+  const first = places[0] as number;
+  const last = places.at(-1) as number;
+  if (last - first + 1 !== places.length) throw sqlErrors.consecutiveReorgPartitions();
+  const made = define(into);
+  const next = checked([...partitions.slice(0, first), ...made, ...partitions.slice(last + 1)], moved);
+  if (method === 'range') checkWholeRange(table, before, last, made);
+  return next;
+}
+
+/** Verifies that the reorganized partitions cover the same range. Only the table's last range may be extended. */
+function checkWholeRange(
+  table: TableInfo,
+  before: PartitioningInfo,
+  last: number,
+  made: readonly PartitionInfo[],
+): void {
+  const { types, bounds } = partitionFunction({ ...table, partitioning: before }).partitions;
+  const end = boundKey(made.at(-1)?.values ?? [], types);
+  const old = bounds[last] as string;
+  if (last === before.partitions.length - 1) {
+    if (end < old) throw sqlErrors.reorgOutsideRange();
+  } else if (end !== old) throw sqlErrors.reorgOutsideRange();
+}

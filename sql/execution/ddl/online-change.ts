@@ -1,0 +1,57 @@
+/**
+ * Decides whether an ALTER TABLE can run without blocking writers. If it can, chooses between backfilling an index in
+ * place and copying the table.
+ */
+
+import { lacksSpatialEntries } from '../../../engine/index.ts';
+import type { JobWork } from '../../schema/catalog/ddl-job.ts';
+import type { JobRecorder } from '../../schema/catalog/job-recorder.ts';
+import { RowNumbering } from './auto-increment.ts';
+import type { DdlContext } from './ddl-context.ts';
+import { copyChange, copyWork } from './online-copy.ts';
+import { addedIndexes, addIndexChange, changesIndexesOnly, type IndexChange, isSmall } from './online-index.ts';
+import { type OnlineChange, workOf } from './online-job.ts';
+import { needsCopy } from './stored-form.ts';
+
+export interface Online {
+  readonly job: JobRecorder;
+  readonly change: OnlineChange;
+  readonly work: JobWork;
+}
+
+/**
+ * Returns undefined if the change must block writers instead: it touches no rows, the table is small, or it needs all
+ * rows at once.
+ */
+export async function onlineChange(context: DdlContext, change: IndexChange): Promise<Online | undefined> {
+  const { catalog, job } = context;
+  const { before, after } = change;
+  // Partitioned tables are always altered with writers blocked.
+  if (job === undefined || before.partitioning !== undefined || after.partitioning !== undefined) return undefined;
+  const underWay = job.job?.work;
+  const kind = underWay?.kind ?? kindOf(context, change);
+  if (kind === undefined) return undefined;
+  const isWorthIt =
+    underWay !== undefined ||
+    (!(await isSmall(context, before)) &&
+      (await catalog.features.isActive(kind === 'index' ? 'online-indexes' : 'online-copies')));
+  if (!isWorthIt) return undefined;
+  if (kind === 'index') return { job, change: addIndexChange({ ...context, job }, change), work: workOf(kind, before) };
+  const work = underWay ?? (await copyWork(catalog, change));
+  return { job, change: copyChange({ ...context, job }, change, work, underWay !== undefined), work };
+}
+
+function kindOf(context: DdlContext, { before, after }: IndexChange): JobWork['kind'] | undefined {
+  const addsIndexes = addedIndexes(before, after).length > 0;
+  if (changesIndexesOnly(before, after)) {
+    // Other gateways keep reading a dropped index until they load the new schema, so it cannot be dropped in the same
+    // step. An index without entries is never read.
+    const dropsIndexes = !addedIndexes(after, before).every(lacksSpatialEntries);
+    return addsIndexes && !(context.catalog.isShared && dropsIndexes) ? 'index' : undefined;
+  }
+  if (!needsCopy(before, after) && !addsIndexes) return undefined;
+  // Validating a new foreign key and assigning AUTO_INCREMENT values need all rows at once.
+  const isReferring = after.foreignKeys.some(({ name }) => before.foreignKeys.every((old) => old.name !== name));
+  const { column } = new RowNumbering(context, before, after);
+  return isReferring || column !== undefined ? undefined : 'copy';
+}

@@ -1,0 +1,155 @@
+/** Online ADD INDEX, and DROP INDEX that does not wait for writers. */
+
+import { isDeepStrictEqual } from 'node:util';
+import { type Key, keyFromBytes, keyToBytes } from '../../../base/index.ts';
+import type { IndexInfo, SchemaState, TableInfo } from '../../../engine/index.ts';
+import { hasEntryPerRow, lacksSpatialEntries } from '../../../engine/index.ts';
+import { TransactionError } from '../../../tikv-lite/index.ts';
+import { NO_JOB, type SchemaEdit, TableIsChanging } from '../../schema/catalog/catalog.ts';
+import type { JobWork } from '../../schema/catalog/ddl-job.ts';
+import { encodeTable } from '../../schema/catalog/meta-json.ts';
+import { scanRecords } from '../../schema/table/table-scan.ts';
+import { changeSchema, type DdlContext } from './ddl-context.ts';
+import { loadIndexes } from './index-load.ts';
+import { isSameTable, type OnlineChange, type OnlineContext } from './online-job.ts';
+
+/** Returns whether the two tables differ only in ordinary secondary indexes and spatial indexes. */
+export function changesIndexesOnly(before: TableInfo, after: TableInfo): boolean {
+  const { indexes, nextIndexId } = before;
+  if (!encodeTable({ ...after, indexes, nextIndexId }).equals(encodeTable(before))) return false;
+  const [added, dropped] = [addedIndexes(before, after), addedIndexes(after, before)];
+  const isPlain = (index: IndexInfo): boolean => !index.primary && hasEntryPerRow(index);
+  if (!added.every(isPlain) || !dropped.every((index) => isPlain(index) || lacksSpatialEntries(index))) return false;
+  return added.length + dropped.length > 0;
+}
+
+export function addedIndexes(before: TableInfo, after: TableInfo): readonly IndexInfo[] {
+  return after.indexes.filter(({ id }) => before.indexes.every((old) => old.id !== id));
+}
+
+export interface IndexChange {
+  readonly before: TableInfo;
+  readonly after: TableInfo;
+  /** Replaces the current definition with `after`, and updates the objects that depend on it. */
+  readonly replace: (schema: SchemaEdit, current: TableInfo, after: TableInfo) => void;
+}
+
+export function addIndexChange(context: OnlineContext, { before, after, replace }: IndexChange): OnlineChange {
+  const added = addedIndexes(before, after);
+  const during = (state: SchemaState): TableInfo => ({
+    ...before,
+    indexes: [...before.indexes, ...added.map((index) => ({ ...index, state }))],
+    nextIndexId: after.nextIndexId,
+  });
+  const { evaluation } = context.statement;
+  return {
+    kind: 'index',
+    during,
+    fill: (work: JobWork, report) => {
+      const { position } = work;
+      let hasPosition = position !== undefined;
+      const reached = (rowCount: number, key?: Key): Promise<void> | undefined => {
+        // A resumed job adds to the count that was reported with its position, so that count covers whole windows only.
+        if (key === undefined) return hasPosition ? undefined : report({ rowCount, work });
+        hasPosition = true;
+        return report({ rowCount, work: { ...work, position: keyToBytes(key).toString('hex') } });
+      };
+      const from = position === undefined ? undefined : keyFromBytes(Buffer.from(position, 'hex'));
+      return loadIndexes({ storage: context.catalog.storage, evaluation, reached }, during('write-only'), added, from);
+    },
+    publish: (change) =>
+      change((schema) => {
+        replace(schema, during('write-only'), after);
+        for (const index of addedIndexes(after, before)) schema.discardIndex(before, index);
+      }),
+  };
+}
+
+/** Tables with fewer rows are altered quickly, so the online protocol is not worthwhile. */
+const SMALL_ROWS = 1000;
+
+export async function isSmall({ catalog: { storage } }: DdlContext, table: TableInfo): Promise<boolean> {
+  const reader = storage.snapshot(await storage.currentTs());
+  const scanner = scanRecords(reader, table, { limit: SMALL_ROWS });
+  let rows = 0;
+  try {
+    for (;;) {
+      const page = await scanner.next(SMALL_ROWS - rows);
+      rows += page.length;
+      if (page.length === 0) return true;
+      if (rows >= SMALL_ROWS) return false;
+    }
+  } finally {
+    scanner.close();
+  }
+}
+
+/**
+ * Returns whether the change only drops indexes and need not wait for writers. An index is no longer read by the time
+ * it is no longer maintained.
+ */
+export async function mayDropOnline(
+  { catalog, job }: DdlContext,
+  before: TableInfo,
+  after: TableInfo,
+): Promise<boolean> {
+  if (job === undefined || !changesIndexesOnly(before, after) || addedIndexes(before, after).length > 0) return false;
+  return catalog.features.isActive('online-indexes');
+}
+
+/**
+ * Drops indexes. With several gateways, a first schema change makes them write-only, and from then on they count as
+ * dropped. If the second change, which removes them, fails, `UnfinishedChanges` completes it.
+ */
+export async function dropIndexes(context: DdlContext, change: IndexChange): Promise<number> {
+  const { catalog, statement } = context;
+  if (!catalog.isShared) {
+    await forgetIndexes(context, change);
+    return 0;
+  }
+  const { before, after, replace } = change;
+  const ids = new Set(addedIndexes(after, before).map(({ id }) => id));
+  const indexes = before.indexes.map((index) =>
+    ids.has(index.id) ? { ...index, state: 'write-only' as const } : index,
+  );
+  await changeSchema(context, async (schema) => {
+    await catalog.enterTable(schema, before.id, statement.ownLocks?.name);
+    requireUnchanged(schema, before);
+    replace(schema, before, { ...before, indexes });
+  });
+  try {
+    await forgetIndexes(context, change);
+  } catch (error) {
+    const isLeft = error instanceof TransactionError || error instanceof TableIsChanging;
+    if (!isLeft || changedIndexes(change).size > 0) throw error;
+  }
+  return 0;
+}
+
+/** Returns the indexes whose name or visibility the statement changes. */
+function changedIndexes({ before, after }: IndexChange): ReadonlyMap<number, IndexInfo> {
+  const isNew = (index: IndexInfo): boolean => !before.indexes.some((old) => isDeepStrictEqual(old, index));
+  return new Map(after.indexes.filter(isNew).map((index) => [index.id, index]));
+}
+
+async function forgetIndexes(context: DdlContext, change: IndexChange): Promise<void> {
+  const { before, after, replace } = change;
+  const dropped = addedIndexes(after, before);
+  const ids = new Set(dropped.map(({ id }) => id));
+  const changed = changedIndexes(change);
+  await changeSchema(context, (schema) => {
+    if (!context.catalog.isShared) requireUnchanged(schema, before);
+    // Another gateway may have changed the table since the indexes became write-only.
+    const current = schema.snapshot.tableById(before.id);
+    if (current === undefined) return;
+    const left = current.indexes.filter(({ id }) => !ids.has(id));
+    replace(schema, current, { ...current, indexes: left.map((index) => changed.get(index.id) ?? index) });
+    for (const index of dropped) schema.discardIndex(before, index);
+  });
+}
+
+/** Makes the statement restart if another gateway has changed the table. */
+export function requireUnchanged({ snapshot }: SchemaEdit, before: TableInfo): void {
+  const current = snapshot.tableById(before.id);
+  if (current === undefined || !isSameTable(current, before)) throw new TableIsChanging(NO_JOB);
+}

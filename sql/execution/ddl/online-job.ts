@@ -1,0 +1,214 @@
+/**
+ * Runs an online DDL job through the steps of `job-steps.ts`. Each step is durable before the next begins, so any
+ * gateway can resume an orphaned job. A job that fails or is cancelled is rolled back completely.
+ */
+
+import { type KeyRange, reportIfBug, type TableId } from '../../../base/index.ts';
+import {
+  indexRange,
+  type SchemaState,
+  SqlError,
+  sqlErrors,
+  type TableInfo,
+  tableRange,
+} from '../../../engine/index.ts';
+import { TransactionError } from '../../../tikv-lite/index.ts';
+import type { Catalog, SchemaEdit } from '../../schema/catalog/catalog.ts';
+import type { DdlJob, JobWork } from '../../schema/catalog/ddl-job.ts';
+import { JobLost, type JobRecorder } from '../../schema/catalog/job-recorder.ts';
+import { decodeTable, encodeTable } from '../../schema/catalog/meta-json.ts';
+import type { DdlContext } from './ddl-context.ts';
+import { type JobPosition, nextStep } from './job-steps.ts';
+
+/** How often a running job persists its progress and checks for cancellation. */
+const REPORT_MS = 500;
+
+/** The steps that differ between the kinds of online change. */
+export interface OnlineChange {
+  readonly kind: JobPosition['kind'];
+  /** Returns the table definition for `state`, without the job id. */
+  during(state: SchemaState): TableInfo;
+  /** Backfills the data and returns the number of rows processed. It calls `report` periodically. */
+  fill(
+    work: JobWork,
+    report: (progress: { readonly rowCount: number; readonly work: JobWork }) => Promise<void>,
+  ): Promise<number>;
+  /** Commits the final schema change through `change`, which also finishes the job. */
+  publish(change: (edit: (schema: SchemaEdit) => void | Promise<void>) => Promise<void>): Promise<void>;
+}
+
+export interface OnlineContext extends DdlContext {
+  readonly job: JobRecorder;
+}
+
+export class OnlineJob {
+  readonly #context: OnlineContext;
+  readonly #catalog: Catalog;
+  readonly #database: string;
+  readonly #before: TableInfo;
+  readonly #change: OnlineChange;
+  #reportedMs = 0;
+
+  /** `before` is the table definition from before the job. */
+  constructor(context: OnlineContext, database: string, before: TableInfo, change: OnlineChange) {
+    this.#context = context;
+    this.#catalog = context.catalog;
+    this.#database = database;
+    this.#before = before;
+    this.#change = change;
+  }
+
+  /** Returns the number of rows processed. */
+  async run(work: JobWork): Promise<number> {
+    const { job } = this.#context;
+    let position: JobPosition = {
+      kind: this.#change.kind,
+      state: job.job === undefined ? 'none' : enteredState(job.job),
+      isFilled: false,
+      isGivenUp: false,
+    };
+    let rows = job.job?.rowCount ?? 0;
+    job.reach({ state: 'running', work: job.job?.work ?? work });
+    // The previous owner may have crashed after a step but before older writers had finished.
+    if (position.state !== 'none') await this.#untilWritersFollow();
+    try {
+      for (;;) {
+        const step = nextStep(position);
+        if (step.kind === 'enter') {
+          await this.#enter(step.state);
+          position = { ...position, state: step.state };
+        } else if (step.kind === 'fill') {
+          rows = await this.#fill(job.job?.work ?? work, rows);
+          position = { ...position, isFilled: true };
+        } else if (step.kind === 'publish') {
+          await this.#change.publish((edit) => {
+            job.reach({ state: 'synced', schemaState: 'public', rowCount: rows });
+            return this.#catalog.change(edit, job);
+          });
+          return rows;
+        } else throw new Error(`online DDL job has no next step in state ${position.state}`);
+      }
+    } catch (error) {
+      if (!(error instanceof JobLost) && !this.#catalog.isClosing) await this.#takeBack(error);
+      throw error;
+    }
+  }
+
+  async #takeBack(cause: unknown): Promise<void> {
+    const { job } = this.#context;
+    if (job.job === undefined) return;
+    try {
+      await takeBack(this.#catalog, job, cause);
+    } catch (error) {
+      reportIfBug(error);
+      // Another gateway may resume the abandoned job and complete it, so the client must not be told that it failed.
+      this.#catalog.abandoned.add(job.job.id);
+      throw new JobLost(`job ${job.job.id} could not be rolled back (${errorOf(cause).message})`);
+    }
+  }
+
+  async #enter(state: SchemaState): Promise<void> {
+    const { job } = this.#context;
+    job.reach({ schemaState: state });
+    await this.#catalog.change(async (schema) => {
+      const current = schema.table(this.#database, this.#before.name);
+      if (current === undefined) throw sqlErrors.noSuchTable(this.#database, this.#before.name);
+      if (job.job === undefined) {
+        if (!isSameTable(current, this.#before))
+          throw new TransactionError(
+            'write-conflict',
+            'the table definition changed before the online DDL job started',
+          );
+        await this.#catalog.enterTable(schema, current.id, this.#context.statement.ownLocks?.name);
+      }
+      const info = schema.databases().get(this.#database)?.info;
+      if (info !== undefined) schema.putTable(info, { ...this.#change.during(state), job: job.idFor(schema) });
+    }, job);
+    await this.#untilWritersFollow();
+  }
+
+  #untilWritersFollow(): Promise<void> {
+    const { statement, job } = this.#context;
+    const startMs = this.#nowMs();
+    this.#reportedMs = startMs;
+    const timeoutMs = Number(statement.variable('lock_wait_timeout').value ?? 31_536_000) * 1000;
+    return this.#catalog.untilWritersFollow(this.#before.id, () => {
+      statement.evaluation.checkInterrupted();
+      if (this.#nowMs() - startMs > timeoutMs) throw sqlErrors.lockWaitTimeout();
+      if (this.#nowMs() - this.#reportedMs < REPORT_MS) return;
+      this.#reportedMs = this.#nowMs();
+      return job.report(this.#catalog.storage, {});
+    });
+  }
+
+  async #fill(work: JobWork, reported: number): Promise<number> {
+    const { job } = this.#context;
+    // Without a saved position, the backfill restarts from the beginning.
+    const before = work.position === undefined ? 0 : reported;
+    await job.report(this.#catalog.storage, { schemaState: 'write-reorganization' });
+    this.#reportedMs = this.#nowMs();
+    const rows = await this.#change.fill(work, async (progress) => {
+      if (this.#nowMs() - this.#reportedMs < REPORT_MS) return;
+      this.#reportedMs = this.#nowMs();
+      await job.report(this.#catalog.storage, { ...progress, rowCount: before + progress.rowCount });
+    });
+    return before + rows;
+  }
+
+  #nowMs(): number {
+    return this.#catalog.clock.monotonicMs();
+  }
+}
+
+/** The backfill reports 'write-reorganization', which writers treat as 'write-only'. */
+function enteredState({ schemaState }: DdlJob): SchemaState {
+  return schemaState === 'write-reorganization' ? 'write-only' : schemaState;
+}
+
+export function isSameTable(left: TableInfo, right: TableInfo): boolean {
+  return left === right || encodeTable(left).equals(encodeTable(right));
+}
+
+export function tableBefore(job: DdlJob): TableInfo {
+  const { databaseId, work } = job;
+  return decodeTable(databaseId as TableInfo['databaseId'], Buffer.from(JSON.stringify(work?.before)));
+}
+
+export function workOf(kind: JobWork['kind'], before: TableInfo): JobWork {
+  return { kind, before: JSON.parse(encodeTable(before).toString()) as unknown };
+}
+
+/** Converts a failure to the form stored in the job record. */
+export function errorOf(cause: unknown): { readonly errno: number; readonly message: string } {
+  const { errno, message } = cause instanceof SqlError ? cause : sqlErrors.unknownError(String(cause));
+  return { errno, message };
+}
+
+/** Rolls back a job, whichever gateway started it. Its data is deleted later. */
+export async function takeBack(catalog: Catalog, note: JobRecorder, cause: unknown): Promise<void> {
+  const { job } = note;
+  if (job === undefined) return;
+  note.reach({ state: 'rollback done', schemaState: 'none', error: errorOf(cause) });
+  await catalog.change((schema) => {
+    const database = [...schema.databases().values()].find(({ tables }) =>
+      [...tables.values()].some((table) => table.job === job.id),
+    );
+    const current = [...(database?.tables.values() ?? [])].find((table) => table.job === job.id);
+    if (database === undefined || current === undefined || job.work === undefined) return;
+    const before = tableBefore(job);
+    // Ids are not reused, because other gateways may briefly still write under them.
+    schema.putTable(database.info, { ...before, nextIndexId: current.nextIndexId, nextColumnId: current.nextColumnId });
+    for (const range of leftovers(job, before, current)) schema.discard(range);
+  }, note);
+  // The table was dropped or never had the job, so only the job record is updated.
+  if (note.job?.state !== 'rollback done') await note.report(catalog.storage, {});
+}
+
+function leftovers({ work }: DdlJob, before: TableInfo, current: TableInfo): readonly KeyRange[] {
+  const known = new Set(before.indexes.map(({ id }) => id));
+  const indexes = current.indexes.filter(({ id }) => !known.has(id));
+  const ranges = [work?.copyId, work?.notesId, work?.handlesId].flatMap((id) =>
+    id === undefined ? [] : [tableRange(id as TableId)],
+  );
+  return [...indexes.map(({ id }) => indexRange(current.id, id)), ...ranges];
+}

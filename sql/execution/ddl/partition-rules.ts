@@ -1,0 +1,148 @@
+/** MySQL's rules for partition functions and partition column lists. */
+
+import { type ColumnInfo, type FieldType, sqlErrors, type TableInfo } from '../../../engine/index.ts';
+import type { Expression, Identifier } from '../../../parser/index.ts';
+import { expressionText } from '../../planning/binder/expression-text.ts';
+import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
+import { bindPartitionExpression } from '../../schema/partition/partition-expression.ts';
+import { engineOf } from './table-options.ts';
+
+const MAX_COLUMNS = 16;
+
+/** The argument types that each function allows. With any other type, the result would depend on the session. */
+type Moment = 'date' | 'time' | 'datetime' | 'timestamp';
+
+const ARGUMENTS: Readonly<Record<string, readonly Moment[]>> = {
+  datediff: ['date', 'datetime'],
+  day: ['date', 'datetime'],
+  dayofmonth: ['date', 'datetime'],
+  dayofweek: ['date', 'datetime'],
+  dayofyear: ['date', 'datetime'],
+  hour: ['time', 'datetime'],
+  microsecond: ['time', 'datetime'],
+  minute: ['time', 'datetime'],
+  month: ['date', 'datetime'],
+  quarter: ['date', 'datetime'],
+  second: ['time', 'datetime'],
+  time_to_sec: ['time', 'datetime'],
+  to_days: ['date', 'datetime'],
+  to_seconds: ['date', 'datetime'],
+  unix_timestamp: ['timestamp'],
+  weekday: ['date', 'datetime'],
+  year: ['date', 'datetime'],
+  yearweek: ['date', 'datetime'],
+};
+
+/** The argument types for each EXTRACT unit. WEEK is missing because it depends on a system variable. */
+const UNITS: Readonly<Record<string, readonly Moment[]>> = {
+  year: ['date', 'datetime'],
+  year_month: ['date', 'datetime'],
+  quarter: ['date', 'datetime'],
+  month: ['date', 'datetime'],
+  day: ['date', 'datetime'],
+  day_hour: ['datetime'],
+  day_minute: ['datetime'],
+  day_second: ['datetime'],
+  day_microsecond: ['datetime'],
+  hour: ['time', 'datetime'],
+  hour_minute: ['time', 'datetime'],
+  hour_second: ['time', 'datetime'],
+  hour_microsecond: ['time', 'datetime'],
+  minute: ['time', 'datetime'],
+  minute_second: ['time', 'datetime'],
+  minute_microsecond: ['time', 'datetime'],
+  second: ['time', 'datetime'],
+  second_microsecond: ['time', 'datetime'],
+  microsecond: ['time', 'datetime'],
+};
+
+/** Throws 1054, 1486, 1491, 1502, 1564 and 1659. */
+export function checkPartitionFunction(node: Expression, columns: readonly ColumnInfo[]): void {
+  const { type } = bindPartitionExpression(expressionText(node, columns), columns);
+  const named = new Set<ColumnInfo>();
+  checkArguments(node, columns, named);
+  if (named.size === 0) throw sqlErrors.wrongExprInPartitionFunc();
+  if (node.kind === 'column' && type.class !== 'int') {
+    throw isLarge(type)
+      ? sqlErrors.blobFieldInPartFunc()
+      : sqlErrors.fieldTypeNotAllowedAsPartitionField(node.name.name);
+  }
+  if (type.class !== 'int') throw sqlErrors.partitionFuncNotAllowed('PARTITION');
+}
+
+function checkArguments(node: Expression, columns: readonly ColumnInfo[], named: Set<ColumnInfo>): void {
+  const visit = (inner: Expression): void => checkArguments(inner, columns, named);
+  const checkMoments = (allowed: readonly string[] | undefined, args: readonly Expression[]): void => {
+    if (allowed === undefined) return;
+    const isAllowed = (arg: Expression): boolean =>
+      arg.kind === 'column' && allowed.includes(columnNamed(columns, arg.name.name)?.type.name ?? '');
+    if (!args.every(isAllowed)) throw sqlErrors.wrongExprInPartitionFunc();
+  };
+  switch (node.kind) {
+    case 'column': {
+      const column = columnNamed(columns, node.name.name);
+      if (column !== undefined) named.add(column);
+      return;
+    }
+    case 'unary':
+      visit(node.operand);
+      return;
+    case 'binary':
+      visit(node.left);
+      visit(node.right);
+      return;
+    case 'call':
+      checkMoments(ARGUMENTS[node.name], node.name === 'yearweek' ? node.args.slice(0, 1) : node.args);
+      node.args.forEach(visit);
+      return;
+    case 'extract':
+      checkMoments(UNITS[node.unit] ?? [], [node.operand]);
+      visit(node.operand);
+      return;
+    default:
+      return;
+  }
+}
+
+function columnNamed(columns: readonly ColumnInfo[], name: string): ColumnInfo | undefined {
+  return columns.find((column) => column.name.toLowerCase() === name.toLowerCase());
+}
+
+function isLarge(type: FieldType): boolean {
+  return /text|blob|json/.test(type.name);
+}
+
+const COLUMN_TYPES = /^(tinyint|smallint|mediumint|int|bigint|date|datetime|time|char|varchar|binary|varbinary)$/;
+
+/** Returns the column names as spelled in the table. Throws 1488, 1502, 1652, 1655 or 1659. */
+export function checkPartitionColumns(
+  table: Pick<TableInfo, 'columns' | 'indexes'>,
+  names: readonly Identifier[],
+  use: 'key' | 'columns',
+): readonly string[] {
+  if (names.length > MAX_COLUMNS) throw sqlErrors.tooManyPartitionFuncFields('list of partition fields');
+  if (names.length === 0 && !table.indexes.some(({ primary, unique }) => primary || unique)) {
+    throw sqlErrors.fieldNotFoundPart();
+  }
+  const seen = new Set<ColumnInfo>();
+  return names.map(({ name }) => {
+    const column = columnNamed(table.columns, name);
+    if (column === undefined) throw sqlErrors.fieldNotFoundPart();
+    if (seen.has(column)) throw sqlErrors.sameNamePartitionField(column.name);
+    seen.add(column);
+    if (column.declaredType !== undefined || isLarge(column.type)) throw sqlErrors.blobFieldInPartFunc();
+    if (use === 'columns' && !COLUMN_TYPES.test(column.type.name)) {
+      throw sqlErrors.fieldTypeNotAllowedAsPartitionField(column.name);
+    }
+    return column.name;
+  });
+}
+
+/** Throws 1178, 1214, 1506 and 1562. */
+export function checkMayHavePartitions(table: TableInfo): void {
+  if (isTemporaryTable(table)) throw sqlErrors.partitionNoTemporary();
+  if (engineOf(table) !== 'InnoDB') throw sqlErrors.noNativePartitioning();
+  if (table.foreignKeys.length > 0) throw sqlErrors.foreignKeyOnPartitioned();
+  if (table.indexes.some(({ kind }) => kind === 'fulltext')) throw sqlErrors.tableCantHandleFulltext();
+  if (table.columns.some(({ declaredType }) => declaredType !== undefined)) throw sqlErrors.noNativePartitioning();
+}

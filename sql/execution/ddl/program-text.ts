@@ -1,0 +1,105 @@
+/** Formats stored programs for SHOW CREATE and for the binlog. */
+
+import type { FieldType, TimeZone } from '../../../engine/index.ts';
+import { DateTime } from '../../../engine/index.ts';
+import { type CreateProgram, quoteIdentifier } from '../../../parser/index.ts';
+import type { EventInfo, ProgramInfo, RoutineInfo } from '../../statement/program-info.ts';
+import { typeText } from './show-create.ts';
+
+const MICROS = 1_000_000;
+
+function quoted(text: string): string {
+  return `'${text.replaceAll('\\', '\\\\').replaceAll("'", "''").replaceAll('\n', '\\n').replaceAll('\0', '\\0')}'`;
+}
+
+function accountText(account: string, quote = quoteIdentifier): string {
+  const at = account.lastIndexOf('@');
+  return `${quote(account.slice(0, at))}@${quote(account.slice(at + 1))}`;
+}
+
+/** Returns the identifier quoting for the program's sql_mode, under which the text will be parsed. */
+function quotingOf({ sqlMode }: ProgramInfo): typeof quoteIdentifier {
+  if (!sqlMode.split(',').includes('ANSI_QUOTES')) return quoteIdentifier;
+  return (name) => `"${name.replaceAll('"', '""')}"`;
+}
+
+/** Formats a function's return type for display and for later parsing. */
+export function returnsText(type: FieldType): string {
+  const isText = type.class === 'string' || type.class === 'enum' || type.class === 'set';
+  if (!isText) return typeText(type);
+  const { name, defaultCollation } = type.charset;
+  const collate = type.collation.name === defaultCollation ? '' : ` COLLATE ${type.collation.name}`;
+  return `${typeText(type)} CHARSET ${name}${collate}`;
+}
+
+/** `table` is the name of a trigger's table. */
+export function showCreateProgram(program: ProgramInfo, table: string | undefined, zone: TimeZone): string {
+  const { kind, name, definer, body, comment, routine, trigger, event } = program;
+  const quote = quotingOf(program);
+  const head = `CREATE DEFINER=${accountText(definer, quote)} ${kind.toUpperCase()} ${quote(name)}`;
+  if (trigger !== undefined) {
+    return `${head} ${trigger.time} ${trigger.event} ON ${quote(table ?? '')} FOR EACH ROW ${body}`;
+  }
+  if (event !== undefined) {
+    const note = comment === '' ? '' : ` COMMENT ${quoted(comment)}`;
+    return `${head} ON SCHEDULE ${scheduleText(event, zone)}${note} DO ${body}`;
+  }
+  if (routine === undefined) return head;
+  return head + routineText(routine, comment, body);
+}
+
+/** Formats the part of a routine definition that follows its name. */
+function routineText(routine: RoutineInfo, comment: string, body: string): string {
+  const { parameters, returns, isDeterministic, dataAccess, security } = routine;
+  const lines = [
+    ...(dataAccess === 'CONTAINS SQL' ? [] : [dataAccess]),
+    ...(isDeterministic ? ['DETERMINISTIC'] : []),
+    ...(security === 'INVOKER' ? ['SQL SECURITY INVOKER'] : []),
+    ...(comment === '' ? [] : [`COMMENT ${quoted(comment)}`]),
+  ];
+  const answer = returns === '' ? '' : ` RETURNS ${returns}`;
+  return `(${parameters})${answer}\n${lines.map((line) => `    ${line}\n`).join('')}${body}`;
+}
+
+function scheduleText({ at, every, starts, ends, isPreserved, status }: EventInfo, zone: TimeZone): string {
+  const time = (seconds: number): string => `'${localText(seconds, zone)}'`;
+  const states = { ENABLED: 'ENABLE', DISABLED: 'DISABLE', REPLICA_SIDE_DISABLED: 'DISABLE ON SLAVE' } as const;
+  const when =
+    every === undefined
+      ? `AT ${time(at ?? 0)}`
+      : `EVERY ${/\D/.test(every.amount) ? `'${every.amount}'` : every.amount} ${every.unit}${
+          starts === undefined ? '' : ` STARTS ${time(starts)}`
+        }${ends === undefined ? '' : ` ENDS ${time(ends)}`}`;
+  return `${when} ON COMPLETION ${isPreserved ? '' : 'NOT '}PRESERVE ${states[status]}`;
+}
+
+export function localText(seconds: number, zone: TimeZone): string {
+  const micros = seconds * MICROS;
+  const local = DateTime.fromEpochMicros(micros + zone.offsetSecondsAt(micros) * MICROS);
+  return local === undefined ? '' : String(local);
+}
+
+const NAME = '(?:\'[^\']*\'|"[^"]*"|`[^`]*`|[^\\s@\'"`]+)';
+const AS_WRITTEN = new RegExp(
+  `^\\s*create\\s+(?:definer\\s*=\\s*${NAME}(?:\\s*@\\s*${NAME})?\\s+)?((?:trigger|event)\\s[\\s\\S]*)$`,
+  'i',
+);
+
+/**
+ * Returns the CREATE statement for the binlog. As in MySQL it has an explicit definer. Triggers and events are logged
+ * as written, and routines in SHOW CREATE form.
+ */
+export function loggedDefinition(node: CreateProgram, definer: string, text: string, routine?: RoutineInfo): string {
+  const { type, ifNotExists, name, body, definition } = node;
+  const head = `CREATE DEFINER=${accountText(definer)} `;
+  const written = AS_WRITTEN.exec(text)?.[1];
+  if (written !== undefined) return head + written;
+  const fullName = [...(name.schema === undefined ? [] : [name.schema]), name.name]
+    .map((part) => quoteIdentifier(part.name))
+    .join('.');
+  const start = `${head}${type.toUpperCase()} ${ifNotExists ? 'IF NOT EXISTS ' : ''}${fullName}`;
+  if (routine === undefined || definition.kind !== 'routine')
+    return `${start}${body.startsWith('(') ? '' : ' '}${body}`;
+  const comment = definition.characteristics.comment ?? '';
+  return start + routineText(routine, comment, definition.bodyText ?? '');
+}

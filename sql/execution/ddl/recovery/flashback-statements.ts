@@ -1,0 +1,208 @@
+/** FLASHBACK TABLE, RECOVER TABLE and FLASHBACK DATABASE, which undo DROP and TRUNCATE. */
+
+import { defined } from '../../../../base/index.ts';
+import { type DatabaseInfo, identityOf, sqlErrors, type TableInfo, tableRanges } from '../../../../engine/index.ts';
+import type * as ast from '../../../../parser/index.ts';
+import { flashbackTarget } from '../../../../parser/index.ts';
+import type { SchemaEdit } from '../../../schema/catalog/catalog.ts';
+import type { CatalogSnapshot } from '../../../schema/catalog/catalog-snapshot.ts';
+import { autoIncrementKey } from '../../../schema/catalog/meta-keys.ts';
+import { readPolicies } from '../../../schema/catalog/policy-store.ts';
+import { listRecycled, oldestRecoverable, type RecycledObject } from '../../../schema/catalog/recycle-bin.ts';
+import { isEmptyRange } from '../../../schema/table/table-scan.ts';
+import type { ProgramInfo } from '../../../statement/program-info.ts';
+import { renamedConstraints } from '../constraint-names.ts';
+import { checkDatabaseName } from '../database-statements.ts';
+import { changeSchema, type DdlContext, databaseFor, qualify } from '../ddl-context.ts';
+import { showCreateTable } from '../show-create.ts';
+import { checkTableName } from '../table-definition.ts';
+import { allocatorKeys, forgetAllocators } from '../table-statements.ts';
+import { withDatabaseRenamed } from './moved-definitions.ts';
+import { onTable, PROGRAM_PRIVILEGES, type RecoveredTable, Recovery, withEventDisabled } from './recovery.ts';
+
+/** Runs the schema change, and then restores what is kept outside the schema. Returns the number of stored tables. */
+async function recover(
+  context: DdlContext,
+  edit: (schema: SchemaEdit, recovery: Recovery) => Promise<void>,
+): Promise<number> {
+  if (!(await context.catalog.features.isActive('flashback')))
+    throw sqlErrors.notSupportedYet('FLASHBACK before all gateways are upgraded');
+  const { tables, warnings } = await changeSchema(context, async (schema) => {
+    const recovery = new Recovery(context, schema, await readPolicies(schema.transaction));
+    await edit(schema, recovery);
+    return recovery;
+  });
+  for (const { errno, message } of warnings) context.statement.warn({ level: 'Warning', errno, message });
+  for (const { table, before, entry } of tables) {
+    forgetAllocators(context, table);
+    await context.statistics?.recover(table, { ...entry, identity: identityOf(before) });
+  }
+  return tables.length;
+}
+
+async function recycled(
+  { catalog }: DdlContext,
+  { transaction }: SchemaEdit,
+  isWanted: (entry: RecycledObject) => boolean,
+): Promise<readonly RecycledObject[]> {
+  return listRecycled(transaction, await oldestRecoverable(catalog.storage), isWanted);
+}
+
+/* ------------------------------------------------------------------ tables */
+
+/** Brings back the table that was last dropped or truncated under the name. */
+export async function flashbackTable(context: DdlContext, node: ast.FlashbackTable): Promise<void> {
+  const from = qualify(context, node.table);
+  const to = qualify(context, flashbackTarget(node));
+  checkTableName(to.name);
+  await recover(context, async (schema, recovery) => {
+    const [entry] = await recycled(
+      context,
+      schema,
+      (each) => each.database === from.database && each.table === from.name,
+    );
+    if (entry === undefined)
+      throw sqlErrors.notInRecycleBin('dropped/truncated table', `${from.database}.${from.name}`);
+    const { info } = databaseFor(schema, context, to.database);
+    const past = await context.catalog.snapshotAt(entry.ts);
+    const before = defined(past.tableById(entry.id), 'a recycled table exists at the time of its entry');
+    const occupant = schema.table(to.database, to.name);
+    if (occupant !== undefined) {
+      await refill(context, schema, recovery, { database: info, occupant, before, entry });
+      return;
+    }
+    const renamed = withParentsFollowed({ ...before, name: to.name }, { before, past, schema, database: to.database });
+    const named = recovery.withFreeConstraintNames(to.database, {
+      ...renamed,
+      ...renamedConstraints(renamed, from.name, to.name),
+    });
+    const table = await recovery.putTable(info, {
+      table: { ...recovery.recreated(named), identity: recovery.identityFor(before) },
+      before,
+      entry,
+    });
+    recovery.checkForeignKeys();
+    // After TRUNCATE, the triggers still belong to the emptied table.
+    const triggers = entry.statement === 'TRUNCATE TABLE' ? [] : past.triggersOf(before);
+    for (const trigger of triggers) {
+      const obstacle = triggerObstacle(schema, trigger, to.database);
+      if (obstacle !== undefined) {
+        recovery.warn(
+          `A trigger of '${from.name}' was not recovered, because ${obstacle}. SHOW TRIGGERS under tidb_snapshot has its definition`,
+        );
+        continue;
+      }
+      context.statement.access.check([
+        { kind: 'table', database: to.database, table: to.name, privileges: ['TRIGGER'] },
+      ]);
+      await recovery.putProgram(info, onTable(trigger, table));
+    }
+    await recovery.log({ tables: [table] });
+  });
+}
+
+function triggerObstacle(schema: SchemaEdit, trigger: ProgramInfo, database: string): string | undefined {
+  if (trigger.database !== database) return 'triggers cannot move to another database';
+  return schema.snapshot.program('trigger', database, trigger.name) && 'another trigger has its name';
+}
+
+interface Refill extends Omit<RecoveredTable, 'table'> {
+  readonly database: DatabaseInfo;
+  /** The table that has the name now. */
+  readonly occupant: TableInfo;
+}
+
+/** Undoes a TRUNCATE in place. That loses nothing only if the table is still empty and has the same definition. */
+async function refill(
+  context: DdlContext,
+  schema: SchemaEdit,
+  recovery: Recovery,
+  { database, occupant, before, entry }: Refill,
+): Promise<void> {
+  const { transaction } = schema;
+  const shown = (table: TableInfo): string => showCreateTable(database.name, table, 1n);
+  const isSame = identityOf(occupant) === identityOf(before) && shown(occupant) === shown(before);
+  if (entry.statement !== 'TRUNCATE TABLE' || !isSame) throw sqlErrors.flashbackOntoTable(occupant.name);
+  for (const range of tableRanges(occupant))
+    if (!(await isEmptyRange(transaction, range))) throw sqlErrors.flashbackOntoTable(occupant.name);
+  // Rows may have been inserted and deleted again since, and their ids are not reused.
+  const issued = await context.catalog.ids.peek(autoIncrementKey(database.id, occupant.id));
+  const nextId = entry.nextId !== undefined && issued > BigInt(entry.nextId) ? String(issued) : entry.nextId;
+  schema.dropTable(database, occupant);
+  schema.discardTable(occupant);
+  for (const key of allocatorKeys(occupant)) transaction.delete(key);
+  const definition = recovery.withoutExpiry({ ...before, options: occupant.options });
+  const table = await recovery.putTable(database, { table: definition, before, entry: { ...entry, nextId } });
+  recovery.checkForeignKeys();
+  await recovery.log({ refilled: [table] });
+}
+
+interface Move {
+  readonly before: TableInfo;
+  readonly past: CatalogSnapshot;
+  readonly schema: SchemaEdit;
+  /** The table's new database. */
+  readonly database: string;
+}
+
+/** Updates the foreign keys that refer to the table itself, or to a parent that has been renamed since. */
+function withParentsFollowed(table: TableInfo, { before, past, schema, database }: Move): TableInfo {
+  const foreignKeys = table.foreignKeys.map((key) => {
+    const parent = past.table(key.referencedDatabase, key.referencedTable);
+    if (parent?.id === before.id) return { ...key, referencedDatabase: database, referencedTable: table.name };
+    if (parent === undefined || schema.table(key.referencedDatabase, key.referencedTable) !== undefined) return key;
+    for (const { info, tables } of schema.databases().values()) {
+      const renamed = [...tables.values()].find((other) => identityOf(other) === identityOf(parent));
+      if (renamed !== undefined) return { ...key, referencedDatabase: info.name, referencedTable: renamed.name };
+    }
+    return key;
+  });
+  return { ...table, foreignKeys };
+}
+
+/* ------------------------------------------------------------------ databases */
+
+/** Brings back the database that was last dropped under the name. Returns the number of its stored tables. */
+export function flashbackDatabase(context: DdlContext, node: ast.FlashbackDatabase): Promise<number> {
+  const [from, to] = [node.name.name, (node.to ?? node.name).name];
+  const { access } = context.statement;
+  const require = (database: string, privilege: string): void =>
+    access.check([{ kind: 'database', database, privileges: [privilege] }]);
+  checkDatabaseName(to);
+  return recover(context, async (schema, recovery) => {
+    if (schema.snapshot.hasDatabase(to)) throw sqlErrors.flashbackOntoDatabase(to);
+    const entries = await recycled(context, schema, ({ database }) => database === from);
+    const own = entries.find(({ table }) => table === undefined);
+    if (own === undefined) throw sqlErrors.notInRecycleBin('dropped database', from);
+    const past = await context.catalog.snapshotAt(own.ts);
+    const before = defined(past.database(from), 'a recycled database exists at the time of its entry');
+    const entryOf = new Map(entries.filter(({ ts }) => ts === own.ts).map((entry) => [entry.id, entry]));
+    const info = recovery.putDatabase(before.info, to);
+    const tables: TableInfo[] = [];
+    for (const old of before.tables.values()) {
+      const moved = withDatabaseRenamed(old, from, to);
+      const entry = entryOf.get(old.id);
+      if (old.view !== undefined) {
+        require(from, 'SHOW VIEW');
+        require(to, 'CREATE VIEW');
+        access.check([{ kind: 'definer', account: old.view.definer }]);
+        tables.push(recovery.addTable(info, moved));
+      } else if (entry === undefined) {
+        recovery.warn(`The table '${old.name}' is left out, because FLASHBACK TABLE has already recovered it`);
+      } else {
+        const table = { ...recovery.recreated(moved), identity: recovery.identityFor(old) };
+        tables.push(await recovery.putTable(info, { table, before: old, entry }));
+      }
+    }
+    recovery.checkForeignKeys();
+    const byIdentity = new Map(recovery.tables.map(({ before: old, table }) => [identityOf(old) as number, table]));
+    for (const program of before.programs?.values() ?? []) {
+      const table = program.trigger && byIdentity.get(program.trigger.table);
+      if (program.trigger !== undefined && table === undefined) continue;
+      for (const database of [from, to]) require(database, PROGRAM_PRIVILEGES[program.kind]);
+      const placed = table === undefined ? program : onTable(program, table);
+      await recovery.putProgram(info, from === to ? placed : withEventDisabled(recovery, placed));
+    }
+    await recovery.log({ databases: [info], tables });
+  });
+}

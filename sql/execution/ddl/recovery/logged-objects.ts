@@ -1,0 +1,222 @@
+/**
+ * Logs databases, tables and stored programs that a schema change brings back without a CREATE statement. The binlog
+ * gets what a dump would contain: a CREATE statement for each object, and the rows of the tables. The change commits
+ * only the statements. The binlog reads the rows itself, as of the commit (`binlog/translate/recovered-objects.ts`).
+ */
+
+import { defined } from '../../../../base/index.ts';
+import {
+  type DatabaseInfo,
+  findTimeZone,
+  generatesIds,
+  identityOf,
+  SqlError,
+  sqlErrors,
+  type TableInfo,
+} from '../../../../engine/index.ts';
+import { parse, quoteIdentifier } from '../../../../parser/index.ts';
+import type { PlanEnvironment } from '../../../planning/binder/bind-context.ts';
+import { settingsOf, viewDatabase } from '../../../planning/binder/bind-view.ts';
+import { prepareQuery } from '../../../planning/binder/prepare-query.ts';
+import {
+  binlogSettingsKey,
+  type DefinitionNote,
+  decodeBinlogSettings,
+  RECOVERY_FORMAT,
+  type RowsNote,
+  writeBinlogNote,
+} from '../../../schema/catalog/binlog-records.ts';
+import type { SchemaEdit } from '../../../schema/catalog/catalog.ts';
+import { CatalogSnapshot } from '../../../schema/catalog/catalog-snapshot.ts';
+import { parseCounter } from '../../../schema/catalog/id-allocator.ts';
+import { autoIncrementKey } from '../../../schema/catalog/meta-keys.ts';
+import { tableInZone } from '../../../schema/table/zoned-default.ts';
+import type { ChangeNotes } from '../../../statement/binlog-metadata.ts';
+import type { ProgramInfo } from '../../../statement/program-info.ts';
+import { extensionStatements, extensionsOf } from '../compatibility/logged-extensions.ts';
+import { showCreateProgram } from '../program-text.ts';
+import { columnLine, showCreateDatabase, showCreateTable, showCreateView, ttlText, typeText } from '../show-create.ts';
+import { tablesOf } from '../view-references.ts';
+
+/** The objects as they are in the edited schema. */
+export interface RecoveredObjects {
+  readonly databases?: readonly DatabaseInfo[];
+  /** Tables and views. */
+  readonly tables?: readonly TableInfo[];
+  readonly programs?: readonly ProgramInfo[];
+  /** Tables that a replica already has, with the same definition and no rows. */
+  readonly refilled?: readonly TableInfo[];
+}
+
+/** The session that recovers the objects. */
+export interface RecoveringSession {
+  /** Undefined if the binlog is disabled. */
+  readonly changeNotes: ChangeNotes | undefined;
+  readonly connectionId: number;
+  /** It is used to find out whether the views are valid. */
+  readonly environment: PlanEnvironment;
+}
+
+type Definition = Omit<DefinitionNote, 'kind' | 'connectionId'>;
+
+const UTC_NAME = '+00:00';
+const UTC = defined(findTimeZone(UTC_NAME), 'UTC');
+
+/** Like the settings of a dump, these accept every definition that SHOW CREATE prints, in any order of the tables. */
+const DUMP_SETTINGS: DefinitionNote['variables'] = {
+  sql_mode: 'NO_AUTO_VALUE_ON_ZERO',
+  time_zone: UTC_NAME,
+  character_set_client: 'utf8mb4',
+  collation_connection: 'utf8mb4_0900_ai_ci',
+  collation_server: 'utf8mb4_0900_ai_ci',
+  default_collation_for_utf8mb4: 'utf8mb4_0900_ai_ci',
+  foreign_key_checks: 0,
+};
+
+/**
+ * Call it at the end of the change, when `schema` has the objects and their AUTO_INCREMENT counters. The DDL job of the
+ * change, if it has one, must log no statements of its own. Returns warnings for the client. Throws error 1235 while a
+ * binlog node is too old.
+ */
+export async function logRecoveredObjects(
+  schema: SchemaEdit,
+  { changeNotes, connectionId, environment }: RecoveringSession,
+  objects: RecoveredObjects,
+): Promise<readonly SqlError[]> {
+  if (changeNotes === undefined || changeNotes.transaction?.isHidden === true) return [];
+  const { transaction, snapshot } = schema;
+  const settings = await transaction.get(binlogSettingsKey);
+  if (settings !== undefined && (decodeBinlogSettings(settings).eventFormat ?? 1) < RECOVERY_FORMAT)
+    throw sqlErrors.notSupportedYet('recovering tables before all binlog nodes are upgraded');
+  const catalog = new CatalogSnapshot(snapshot.version, snapshot.since, schema.databases(), snapshot.virtualSchemas);
+  const { databases = [], tables = [], programs = [], refilled = [] } = objects;
+  let order = 0;
+  const add = (note: DefinitionNote | RowsNote): void => writeBinlogNote(transaction, ++order, note);
+  const define = (definition: Definition): void => add({ kind: 'definition', connectionId, ...definition });
+  const nextId = async ({ databaseId, id, columns }: TableInfo): Promise<bigint> =>
+    columns.some(generatesIds) ? parseCounter(await transaction.get(autoIncrementKey(databaseId, id))) + 1n : 1n;
+
+  if (changeNotes.transaction !== undefined) writeBinlogNote(transaction, 0, changeNotes.transaction);
+  for (const info of databases)
+    define({ text: showCreateDatabase(info, false), database: info.name, variables: DUMP_SETTINGS });
+  const stored = tables.filter(({ view }) => view === undefined);
+  for (const table of stored) {
+    const database = databaseOf(catalog, table);
+    const text = tableText(database, tableInZone(table, UTC), await nextId(table));
+    const extensions = extensionStatements({ database, name: table.name }, table, extensionsOf(table));
+    const indexesStopwords = table.indexes.some(({ hasStopwords }) => hasStopwords === true);
+    const variables = indexesStopwords ? { ...DUMP_SETTINGS, innodb_ft_enable_stopword: 0 } : DUMP_SETTINGS;
+    for (const each of [text, ...extensions]) define({ text: each, database, table: table.name, variables });
+  }
+  for (const table of refilled.filter(({ columns }) => columns.some(({ autoIncrement }) => autoIncrement))) {
+    const text = `ALTER TABLE ${quoteIdentifier(table.name)} AUTO_INCREMENT=${await nextId(table)}`;
+    define({ text, database: databaseOf(catalog, table), table: table.name, variables: DUMP_SETTINGS });
+  }
+  for (const table of refilled) {
+    const database = databaseOf(catalog, table);
+    for (const text of extensionStatements({ database, name: table.name }, table, ttlText(table)))
+      define({ text, database, table: table.name, variables: DUMP_SETTINGS });
+  }
+  // Rows come before the triggers, so that a consumer that applies them as statements does not fire those.
+  for (const { id } of [...stored, ...refilled]) add({ kind: 'rows', tableId: id });
+  for (const program of programs.toSorted((a, b) => (a.trigger?.order ?? 0) - (b.trigger?.order ?? 0)))
+    define(programDefinition(catalog, program));
+  const warnings: SqlError[] = [];
+  for (const view of inDependencyOrder(catalog, tables)) {
+    const isValid = canBeCreated(view, { ...environment, catalog });
+    if (!isValid) warnings.push(sqlErrors.viewLoggedAsPlaceholder(databaseOf(catalog, view), view.name));
+    define(viewDefinition(catalog, view, isValid));
+  }
+  return warnings;
+}
+
+function databaseOf(catalog: CatalogSnapshot, table: TableInfo): string {
+  return defined(catalog.databaseOf(table), 'a recovered table is in a database').info.name;
+}
+
+/** A column that inherits the table's collation must not name it, or the replica would show another definition. */
+function tableText(database: string, table: TableInfo, nextId: bigint): string {
+  const inheriting = table.columns.filter(
+    ({ type, namesCollation }) => namesCollation !== true && type.collation.name === table.collation,
+  );
+  const lines = new Map(
+    inheriting.map((column) => {
+      const line = columnLine(table, column);
+      const head = `${quoteIdentifier(column.name)} ${typeText(column.type)}`;
+      const named = `${head} COLLATE ${table.collation}`;
+      return [line, line.startsWith(named) ? head + line.slice(named.length) : line];
+    }),
+  );
+  let text = showCreateTable(database, table, nextId);
+  for (const [shown, logged] of lines) text = text.replace(`\n  ${shown}`, () => `\n  ${logged}`);
+  return text;
+}
+
+function programDefinition(catalog: CatalogSnapshot, program: ProgramInfo): Definition {
+  const { database, trigger, event } = program;
+  const tables = trigger === undefined ? [] : [...(catalog.database(database)?.tables.values() ?? [])];
+  const table = tables.find((each) => identityOf(each) === trigger?.table);
+  const zone = event && findTimeZone(event.timeZone);
+  const variables = {
+    ...DUMP_SETTINGS,
+    sql_mode: program.sqlMode,
+    time_zone: event !== undefined && zone !== undefined ? event.timeZone : UTC_NAME,
+    character_set_client: program.characterSetClient,
+    collation_connection: program.collationConnection,
+  };
+  return { text: showCreateProgram(program, table?.name, zone ?? UTC), database, variables };
+}
+
+/** Returns the views among `tables`, each after the views that it reads. */
+function inDependencyOrder(catalog: CatalogSnapshot, tables: readonly TableInfo[]): readonly TableInfo[] {
+  const unvisited = new Map(tables.filter(({ view }) => view !== undefined).map((view) => [view.id, view]));
+  const ordered: TableInfo[] = [];
+  const nextRead = (view: TableInfo): TableInfo | undefined =>
+    tablesOf(view, databaseOf(catalog, view))
+      .map(({ database, name }) => catalog.table(database, name))
+      .find((read) => read !== undefined && unvisited.has(read.id));
+  for (const root of unvisited.values()) {
+    const path = [root];
+    for (let view = path.at(-1); view !== undefined; view = path.at(-1)) {
+      unvisited.delete(view.id);
+      const read = nextRead(view);
+      if (read === undefined) ordered.push(...path.splice(-1));
+      else path.push(read);
+    }
+  }
+  return ordered;
+}
+
+/** MySQL refuses to create a view that refers to a missing table, column or function. */
+function canBeCreated(view: TableInfo, environment: PlanEnvironment): boolean {
+  const settings = settingsOf(view, databaseOf(environment.catalog, view));
+  try {
+    const query = parse(view.view?.select ?? '', {});
+    if (query.kind === 'query') prepareQuery(query, { ...environment, ...settings, needs: [] });
+    return query.kind === 'query';
+  } catch (error) {
+    if (!(error instanceof SqlError)) throw error;
+    return false;
+  }
+}
+
+/** An invalid view is logged as a placeholder with its columns, so that later statements about it apply. */
+function viewDefinition(catalog: CatalogSnapshot, table: TableInfo, isValid: boolean): Definition {
+  const view = defined(table.view, 'the table is a view');
+  const home = databaseOf(catalog, table);
+  const columns = table.columns.map(({ name }) => `NULL AS ${quoteIdentifier(name)}`);
+  const logged = isValid
+    ? view
+    : ({ ...view, select: `select ${columns.join(',')}`, checkOption: 'NONE', hasColumnList: false } as const);
+  const { characterSetClient = 'utf8mb4', collationConnection = 'utf8mb4_0900_ai_ci' } = view;
+  const current = viewDatabase(table, home);
+  return {
+    text: showCreateView(table.name, logged, home),
+    database: catalog.databases.has(current) ? current : home,
+    variables: {
+      ...DUMP_SETTINGS,
+      character_set_client: characterSetClient,
+      collation_connection: collationConnection,
+    },
+  };
+}

@@ -1,0 +1,299 @@
+/**
+ * RESTORE DATABASE and RESTORE TABLE into a cluster that is in use. The rows are written under new ids that no schema
+ * refers to, and one schema change then adds all objects. Until then the ids are registered as unfinished copies, so
+ * that `UnfinishedChanges` deletes their rows if this process dies.
+ */
+
+import { defined, reportIfBug } from '../../../../base/index.ts';
+import { type DatabaseInfo, identityOf, sqlErrors, type TableInfo, tableRanges } from '../../../../engine/index.ts';
+import { quoteIdentifier } from '../../../../parser/index.ts';
+import { BackedUpSchema, type Selection, select } from '../../../schema/catalog/backed-up-schema.ts';
+import type { SchemaEdit } from '../../../schema/catalog/catalog.ts';
+import type { CatalogSnapshot } from '../../../schema/catalog/catalog-snapshot.ts';
+import { destroyAtOnce } from '../../../schema/catalog/discarded-ranges.ts';
+import { encodeCounter, parseCounter } from '../../../schema/catalog/id-allocator.ts';
+import { JobRecorder } from '../../../schema/catalog/job-recorder.ts';
+import { autoIncrementKey, openCounterKey, rowIdKey, unfinishedCopyKey } from '../../../schema/catalog/meta-keys.ts';
+import type { TableWait } from '../../../schema/catalog/metadata-locks.ts';
+import { readPolicies } from '../../../schema/catalog/policy-store.ts';
+import { beginCopy, endCopy } from '../../../schema/catalog/unfinished-changes.ts';
+import { withNewRanges } from '../../../schema/partition/new-ranges.ts';
+import { lastUsedId } from '../../../schema/table/resume-ids.ts';
+import type { BackupContents, ObjectName } from '../../../statement/backups.ts';
+import type { ProgramInfo } from '../../../statement/program-info.ts';
+import { renamedConstraints } from '../constraint-names.ts';
+import { checkDatabaseName } from '../database-statements.ts';
+import { changeSchema, type DdlContext, databaseFor } from '../ddl-context.ts';
+import { settingsOf } from '../statement-job.ts';
+import { checkTableName } from '../table-definition.ts';
+import { withDatabaseRenamed } from './moved-definitions.ts';
+import { onTable, PROGRAM_PRIVILEGES, Recovery, withEventDisabled } from './recovery.ts';
+
+/** A database or table in the backup, and the name under which it is restored. */
+export interface RestoredItem {
+  readonly from: ObjectName;
+  readonly to: ObjectName;
+}
+
+/** An item with its definitions. `copies` has each of `selection.tables` with its new ids. */
+interface PlacedItem extends RestoredItem {
+  readonly selection: Selection;
+  readonly copies: readonly TableInfo[];
+}
+
+/** Rolls back the schema change that only tries the restore out. */
+class TrialSucceeded extends Error {}
+
+function nameText({ database, table }: ObjectName): string {
+  return (table === undefined ? [database] : [database, table]).map(quoteIdentifier).join('.');
+}
+
+export class ObjectRestore {
+  readonly #context: DdlContext;
+  readonly #items: readonly RestoredItem[];
+
+  constructor(context: Pick<DdlContext, 'catalog' | 'statement' | 'environment'>, items: readonly RestoredItem[]) {
+    const { catalog, statement } = context;
+    const { evaluation } = statement;
+    const kind = items[0]?.from.table === undefined ? 'database' : 'table';
+    // The job's text omits the backup's URL, which may contain credentials.
+    const names = items.map(({ from, to }) => `${nameText(from)} AS ${nameText(to)}`);
+    const query = `RESTORE ${kind.toUpperCase()} ${names.join(', ')}`;
+    const job = new JobRecorder({
+      type: `restore ${kind}`,
+      query,
+      session: settingsOf((name) => statement.variable(name).value, null, evaluation.statementMicros),
+      createMs: Math.floor(evaluation.statementMicros / 1000),
+      owner: catalog.gatewayId,
+      connectionId: evaluation.session.connectionId(),
+    });
+    this.#context = { ...context, job, source: Buffer.from(query) };
+    this.#items = items;
+  }
+
+  /** Refuses what can be refused before the backup is read. */
+  async checkNames(): Promise<void> {
+    const { catalog } = this.#context;
+    if (!(await catalog.features.isActive('flashback')))
+      throw sqlErrors.notSupportedYet('RESTORE of single databases and tables before all gateways are upgraded');
+    for (const side of ['from', 'to'] as const) {
+      const names = this.#items.map((item) => nameText(item[side]));
+      const twice = this.#items[names.findIndex((name, at) => names.indexOf(name) !== at)]?.[side];
+      if (twice !== undefined) throw sqlErrors.nonUniqTable(twice.table ?? twice.database);
+    }
+    this.#requireFreeNames(await catalog.reload());
+  }
+
+  #requireFreeNames(snapshot: CatalogSnapshot): void {
+    for (const { database, table } of this.#items.map(({ to }) => to)) {
+      checkDatabaseName(database);
+      if (table !== undefined) checkTableName(table);
+      if (!snapshot.hasDatabase(database)) continue;
+      if (table === undefined) throw sqlErrors.restoreOntoDatabase(database);
+      if (databaseFor({ snapshot }, this.#context, database).tables.has(table)) throw sqlErrors.restoreOntoTable(table);
+    }
+  }
+
+  async run(contents: BackupContents): Promise<void> {
+    const { catalog } = this.#context;
+    const backup = new BackedUpSchema(contents.definitions);
+    const found = this.#items.map((item) => {
+      const selection = select(backup.databases, item.from);
+      if (selection !== undefined) return { ...item, selection };
+      const remedy = 'check the name, or choose another time with BACKUP_TS or RESTORED_TS';
+      throw sqlErrors.restoreFailed(`${nameText(item.from)} is not in ${contents.description}: ${remedy}`);
+    });
+    const place = (nextId: () => number): readonly PlacedItem[] =>
+      found.map((item) => ({
+        ...item,
+        copies: item.selection.tables.map((table) => withNewRanges(table, nextId(), nextId)),
+      }));
+    // A trial finds conflicts and missing privileges before any row is copied.
+    await catalog
+      .change(async (schema) => {
+        await this.#putAll(
+          schema,
+          backup,
+          place(() => schema.allocateId()),
+        );
+        throw new TrialSucceeded();
+      })
+      .catch((error: unknown) => {
+        if (!(error instanceof TrialSucceeded)) throw error;
+      });
+    // The copies belong to an id without a table. The lock on it shows that their process is alive.
+    const owner = await catalog.change((schema) => schema.reserveId());
+    await catalog.withTables([owner], this.#wait, async () => {
+      try {
+        const { items, ids } = await catalog.change((schema) => {
+          const ids: number[] = [];
+          return { items: place(() => ids[ids.push(beginCopy(schema, owner)) - 1] as number), ids };
+        });
+        const rows = await this.#copyRows(contents, items);
+        await this.#publish(backup, items, ids);
+        for (const [id, count] of rows) catalog.statistics.add(id, count);
+      } catch (error) {
+        // This discards the copies only if they are still unfinished, so it is safe after a commit of unknown outcome.
+        // If it fails too, a later round of `UnfinishedChanges` does it.
+        await catalog.unfinished.settle(owner).catch(reportIfBug);
+        throw error;
+      }
+    });
+  }
+
+  get #wait(): TableWait & { checkInterrupted(): void } {
+    const { statement } = this.#context;
+    const timeoutMs = Number(statement.variable('lock_wait_timeout').value) * 1000;
+    return { timeoutMs, checkInterrupted: () => statement.evaluation.checkInterrupted() };
+  }
+
+  async #copyRows(contents: BackupContents, items: readonly PlacedItem[]): Promise<ReadonlyMap<number, number>> {
+    const copies = items.flatMap(({ selection, copies }) =>
+      selection.tables.flatMap((from, at) => (from.view === undefined ? { from, to: copies[at] as TableInfo } : [])),
+    );
+    try {
+      return await contents.copy(copies);
+    } catch (error) {
+      // Discarded ranges would keep their space until garbage collection.
+      await destroyAtOnce(
+        this.#context.catalog.storage,
+        copies.flatMap(({ to }) => tableRanges(to)),
+      );
+      throw error;
+    }
+  }
+
+  async #publish(backup: BackedUpSchema, items: readonly PlacedItem[], ids: readonly number[]): Promise<void> {
+    const { catalog, statement } = this.#context;
+    const waitsFor = (stage: string | undefined): void => {
+      statement.stage = stage;
+    };
+    const wait = { ...this.#wait, waitsFor, own: statement.ownLocks?.backupName };
+    const { warnings } = await catalog.serverLocks.define(wait, () =>
+      changeSchema(this.#context, async (schema) => {
+        const registered = await schema.transaction.batchGet(ids.map(unfinishedCopyKey));
+        if (registered.size < ids.length)
+          throw sqlErrors.restoreFailed(
+            'this gateway lost contact with the cluster, which discarded the rows: try again',
+          );
+        for (const id of ids) endCopy(schema, id);
+        return this.#putAll(schema, backup, items);
+      }),
+    );
+    for (const { errno, message } of warnings) statement.warn({ level: 'Warning', errno, message });
+  }
+
+  async #putAll(schema: SchemaEdit, backup: BackedUpSchema, items: readonly PlacedItem[]): Promise<Recovery> {
+    this.#requireFreeNames(schema.snapshot);
+    const recovery = new Recovery(this.#context, schema, await readPolicies(schema.transaction));
+    const databases: DatabaseInfo[] = [];
+    const tables: TableInfo[] = [];
+    for (const item of items) {
+      const { to, selection, copies } = item;
+      let database = schema.databases().get(to.database)?.info;
+      if (database === undefined) {
+        this.#require({ database: to.database }, 'CREATE');
+        database = recovery.addDatabase(selection.database, to.database);
+        databases.push(database);
+      }
+      const byIdentity = new Map<number, TableInfo>();
+      for (const [at, before] of selection.tables.entries()) {
+        const table = this.#putTable(recovery, item, database, {
+          ...recovery.recreated(copies[at] as TableInfo),
+          identity: undefined,
+        });
+        await putCounters(schema, backup, before, table);
+        byIdentity.set(identityOf(before), table);
+        tables.push(table);
+      }
+      for (const program of selection.programs) {
+        const table = program.trigger && byIdentity.get(program.trigger.table);
+        this.#putProgram(schema, recovery, item, table === undefined ? program : onTable(program, table));
+      }
+    }
+    recovery.checkForeignKeys();
+    await recovery.log({ databases, tables });
+    return recovery;
+  }
+
+  #require({ database, table }: ObjectName, privilege: string): void {
+    const privileges = [privilege];
+    this.#context.statement.access.check([
+      table === undefined ? { kind: 'database', database, privileges } : { kind: 'table', database, table, privileges },
+    ]);
+  }
+
+  #putTable(recovery: Recovery, { to }: PlacedItem, database: DatabaseInfo, copy: TableInfo): TableInfo {
+    if (copy.view !== undefined) {
+      this.#require(to, 'CREATE VIEW');
+      this.#context.statement.access.check([{ kind: 'definer', account: copy.view.definer }]);
+    }
+    if (to.table === undefined) return recovery.addTable(database, this.#withDatabasesRenamed(copy));
+    const foreignKeys = copy.foreignKeys.map((key) => {
+      const { referencedDatabase, referencedTable } = key;
+      const parent = this.#items.find(
+        ({ from }) => from.database === referencedDatabase && from.table === referencedTable,
+      );
+      return parent === undefined
+        ? key
+        : {
+            ...key,
+            referencedDatabase: parent.to.database,
+            referencedTable: defined(parent.to.table, 'a table item has a table'),
+          };
+    });
+    const constraints = renamedConstraints({ ...copy, foreignKeys }, copy.name, to.table);
+    return recovery.addTable(
+      database,
+      recovery.withFreeConstraintNames(database.name, { ...copy, ...constraints, name: to.table }),
+    );
+  }
+
+  /** It renames in two steps, because one database's new name may be another's old name. */
+  #withDatabasesRenamed(table: TableInfo): TableInfo {
+    const renames = this.#items.filter(({ from, to }) => from.database !== to.database);
+    const interim = (at: number): string => `#restored-${at}`;
+    const hidden = renames.reduce((each, { from }, at) => withDatabaseRenamed(each, from.database, interim(at)), table);
+    return renames.reduce((each, { to }, at) => withDatabaseRenamed(each, interim(at), to.database), hidden);
+  }
+
+  #putProgram(schema: SchemaEdit, recovery: Recovery, { from, to }: PlacedItem, program: ProgramInfo): void {
+    const { kind, name, body } = program;
+    if (
+      to.table !== undefined &&
+      schema.programs(to.database).some((other) => other.kind === kind && other.name === name)
+    ) {
+      recovery.warn(`The trigger '${name}' was not restored, because another trigger has its name`);
+      return;
+    }
+    this.#require(to, PROGRAM_PRIVILEGES[kind]);
+    const isMoved = from.database !== to.database;
+    if (isMoved && namesDatabase(body, from.database))
+      recovery.warn(
+        `The ${kind} '${name}' is restored unchanged, and may still refer to the database '${from.database}'`,
+      );
+    const { info } = defined(schema.databases().get(to.database), 'the database has been created');
+    recovery.addProgram(info, isMoved ? withEventDisabled(recovery, program) : program);
+  }
+}
+
+/** Returns whether the text may use the database as a qualifier. */
+function namesDatabase(text: string, database: string): boolean {
+  const name = database.replace(/[^\p{L}\p{N}]/gu, '.');
+  return new RegExp(`(?<![\\w$])${name}[\`"]?\\s*\\.`, 'u').test(text);
+}
+
+/** Continues the table's row ids and AUTO_INCREMENT values where the backed-up table stood. */
+async function putCounters(
+  { transaction }: SchemaEdit,
+  backup: BackedUpSchema,
+  before: TableInfo,
+  table: TableInfo,
+): Promise<void> {
+  const rowId = backup.get(rowIdKey(before.databaseId, before.id));
+  if (rowId !== undefined) transaction.put(rowIdKey(table.databaseId, table.id), rowId);
+  const counter = autoIncrementKey(before.databaseId, before.id);
+  const [stored, mark] = [parseCounter(backup.get(counter)), backup.get(openCounterKey(counter))];
+  const used = mark === undefined ? stored : await lastUsedId(transaction, table, stored, mark);
+  if (used > 0n) transaction.put(autoIncrementKey(table.databaseId, table.id), encodeCounter(used));
+}

@@ -1,0 +1,240 @@
+/** Validates foreign keys when either the child or the parent table is created or altered. */
+
+import {
+  type ColumnInfo,
+  type ForeignKeyInfo,
+  INTEGER_BYTES,
+  type IndexInfo,
+  isOrderedIndex,
+  sqlErrors,
+  type TableInfo,
+} from '../../../engine/index.ts';
+import type { SchemaEdit } from '../../schema/catalog/catalog.ts';
+import { ttlOf } from '../../schema/catalog/table-ttl.ts';
+import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
+import { columnsOfText } from './column-dependents.ts';
+import { byName } from './constraint-names.ts';
+import type { DdlContext } from './ddl-context.ts';
+import { withReferencedColumns } from './foreign-key.ts';
+
+export function foreignKeyChecks(context: DdlContext): boolean {
+  const { value } = context.statement.variable('foreign_key_checks');
+  return value !== 0 && value !== 'OFF';
+}
+
+/**
+ * Validates a table's foreign keys against their parents, and returns the table with them resolved. `before` is the
+ * table that it replaces. Throws 1824 for a missing parent (unless foreign_key_checks is off), and 3734, 3780 or 1822
+ * for an incompatible one.
+ */
+export function checkReferences(
+  context: DdlContext,
+  schema: SchemaEdit,
+  database: string,
+  table: TableInfo,
+  before?: TableInfo,
+): TableInfo {
+  if (isTemporaryTable(table) && table.foreignKeys.length > 0) throw sqlErrors.cannotAddForeign();
+  checkConstraintNames(schema, database, table, before);
+  const foreignKeys = byName(table.foreignKeys).map((key) => {
+    const isSelf = key.referencedTable === table.name && key.referencedDatabase === database;
+    const parent = isSelf ? table : schema.table(key.referencedDatabase, key.referencedTable);
+    const isNew = before?.foreignKeys.every((old) => old.name !== key.name) !== false;
+    if (parent === undefined && isNew && foreignKeyChecks(context)) {
+      throw sqlErrors.fkCannotOpenParent(key.referencedTable);
+    }
+    const whole = withReferencedColumns(key, parent);
+    checkOwnColumns(table, whole);
+    if (parent !== undefined) checkPair(table, whole, parent);
+    return whole;
+  });
+  return { ...table, foreignKeys };
+}
+
+/** Names of foreign keys (1826) and of checks (3822) must be unique within a database. */
+export function checkConstraintNames(
+  schema: SchemaEdit,
+  database: string,
+  table: TableInfo,
+  before: TableInfo | undefined,
+): void {
+  const others = [...(schema.databases().get(database)?.tables.values() ?? [])].filter(
+    ({ name }) => name !== table.name && name !== before?.name,
+  );
+  const isTaken = (list: 'foreignKeys' | 'checks', name: string, at: number): boolean => {
+    const same = (other: { readonly name: string }): boolean => other.name.toLowerCase() === name.toLowerCase();
+    if (table[list].findIndex(same) !== at) return true;
+    return before?.[list].some(same) !== true && others.some((other) => other[list].some(same));
+  };
+  table.foreignKeys.forEach(({ name }, i) => {
+    if (isTaken('foreignKeys', name, i)) throw sqlErrors.fkDupName(name);
+  });
+  table.checks.forEach(({ name }, i) => {
+    if (isTaken('checks', name, i)) throw sqlErrors.checkConstraintDupName(name);
+  });
+}
+
+function columnNamed(table: TableInfo, name: string): ColumnInfo | undefined {
+  return table.columns.find((column) => column.name.toLowerCase() === name.toLowerCase());
+}
+
+function offsetsOf(table: TableInfo, names: readonly string[]): number[] {
+  return names.map((name) => columnNamed(table, name)?.offset ?? -1);
+}
+
+const CHANGING: ReadonlySet<ForeignKeyInfo['onDelete']> = new Set(['CASCADE', 'SET NULL', 'SET DEFAULT']);
+
+/** Verifies that the child columns can accept what the referential actions write. */
+function checkOwnColumns(table: TableInfo, key: ForeignKeyInfo): void {
+  const { name: constraint, onDelete, onUpdate } = key;
+  for (const name of key.columns) {
+    const column = columnNamed(table, name);
+    if (column === undefined) throw sqlErrors.keyColumnDoesNotExist(name);
+    if (column.generated !== undefined) {
+      if (!column.generated.stored) throw sqlErrors.fkCannotUseVirtualColumn(constraint, column.name);
+      if (CHANGING.has(onUpdate)) throw sqlErrors.wrongFkOptionForGeneratedColumn(`ON UPDATE ${onUpdate}`);
+      if (onDelete === 'SET NULL' || onDelete === 'SET DEFAULT') {
+        throw sqlErrors.wrongFkOptionForGeneratedColumn(`ON DELETE ${onDelete}`);
+      }
+    }
+    if (!column.type.nullable && (onDelete === 'SET NULL' || onUpdate === 'SET NULL')) {
+      throw sqlErrors.fkColumnNotNull(column.name, constraint);
+    }
+    if (CHANGING.has(onUpdate) || onDelete === 'SET NULL' || onDelete === 'SET DEFAULT') {
+      checkMayChange(table, column, constraint);
+    }
+  }
+}
+
+/** Referential actions do not re-evaluate checks or stored generated columns, so none may depend on the column. */
+function checkMayChange(table: TableInfo, { name }: ColumnInfo, constraint: string): void {
+  const uses = (text: string): boolean => columnsOfText(text).has(name.toLowerCase());
+  const check = table.checks.find(({ text }) => uses(text));
+  if (check) throw sqlErrors.checkConstraintClauseUsingFkReferActionColumn(name, check.name, constraint);
+  if (table.columns.some(({ generated }) => generated?.stored === true && uses(generated.text))) {
+    throw sqlErrors.cannotAddForeign();
+  }
+}
+
+function checkPair(child: TableInfo, key: ForeignKeyInfo, parent: TableInfo): void {
+  if (parent.partitioning !== undefined || child.partitioning !== undefined) throw sqlErrors.foreignKeyOnPartitioned();
+  if (ttlOf(parent) !== undefined) throw sqlErrors.ttlOnReferencedTable();
+  const offsets = key.referencedColumns.map((name, i) => {
+    const column = columnNamed(parent, name);
+    const own = columnNamed(child, key.columns[i] ?? '');
+    if (column === undefined) throw sqlErrors.fkNoColumnParent(name, key.name, parent.name);
+    if (column.generated?.stored === false) throw sqlErrors.fkCannotUseVirtualColumn(key.name, column.name);
+    if (own === undefined || !isComparable(own, column)) {
+      throw sqlErrors.fkIncompatibleColumns(key.columns[i] ?? '', column.name, key.name);
+    }
+    return column.offset;
+  });
+  if (findIndex(parent, offsets) === undefined) throw sqlErrors.fkNoIndexParent(key.name, parent.name);
+}
+
+/** Returns an index that starts with the full columns `offsets`, in that order. */
+export function findIndex(table: TableInfo, offsets: readonly number[]): IndexInfo | undefined {
+  return table.indexes.find(
+    (index) =>
+      index.state === 'public' &&
+      isOrderedIndex(index) &&
+      offsets.every(
+        (offset, i) => index.columns[i]?.columnOffset === offset && (index.columns[i]?.prefixLength ?? -1) < 0,
+      ),
+  );
+}
+
+/**
+ * Compares column types by storage format, as InnoDB does: ENUM matches TINYINT UNSIGNED, but INT does not match
+ * BIGINT.
+ */
+function isComparable({ type: child }: ColumnInfo, { type: parent }: ColumnInfo): boolean {
+  const [left, right] = [storedForm(child), storedForm(parent)];
+  return left === right && (left !== 'text' || child.collation.name === parent.collation.name);
+}
+
+function storedForm(type: ColumnInfo['type']): string {
+  switch (type.name) {
+    case 'tinyint':
+    case 'smallint':
+    case 'mediumint':
+    case 'int':
+    case 'bigint':
+      return `${type.unsigned ? 'unsigned' : 'signed'} ${INTEGER_BYTES[type.name]}`;
+    case 'year':
+      return 'unsigned 1';
+    case 'date':
+      return 'signed 3';
+    case 'enum':
+      return `unsigned ${type.elements.length < 256 ? 1 : 2}`;
+    case 'set': {
+      const bytes = Math.ceil(type.elements.length / 8);
+      return `unsigned ${bytes > 4 ? 8 : bytes}`;
+    }
+    case 'float':
+    case 'double':
+    case 'json':
+      return type.name;
+    default:
+      return type.class === 'string' ? 'text' : 'bytes';
+  }
+}
+
+/** Throws 1553 if the change drops the index that one of the table's foreign keys needs. */
+export function checkOwnIndexes(before: TableInfo, after: TableInfo): void {
+  for (const key of after.foreignKeys) {
+    if (findIndex(after, offsetsOf(after, key.columns)) !== undefined) continue;
+    const old = before.foreignKeys.find(({ name }) => name === key.name);
+    const served = old && findIndex(before, offsetsOf(before, old.columns));
+    if (served !== undefined) throw sqlErrors.dropIndexFk(served.name);
+  }
+}
+
+/* ---- changes to the parent table ---- */
+
+/**
+ * Updates and revalidates the foreign keys of other tables that reference an altered table. Throws 1829 if a referenced
+ * column is dropped, and 1553 if the last suitable index is.
+ */
+export function updateReferencing(schema: SchemaEdit, database: string, before: TableInfo, after: TableInfo): void {
+  for (const { database: childDatabase, table: child } of schema.snapshot.referencing(database, before.name)) {
+    const current = child.id === before.id ? undefined : schema.table(childDatabase, child.name);
+    const info = schema.snapshot.database(childDatabase)?.info;
+    if (current === undefined || info === undefined) continue;
+    const foreignKeys = current.foreignKeys.map((key) => {
+      if (key.referencedTable !== before.name || key.referencedDatabase !== database) return key;
+      const followed = withNewNames(key, before, after, current.name);
+      const served = findIndex(before, offsetsOf(before, key.referencedColumns));
+      if (served !== undefined && findIndex(after, offsetsOf(after, followed.referencedColumns)) === undefined) {
+        throw sqlErrors.dropIndexFk(served.name);
+      }
+      checkPair(current, followed, after);
+      return followed;
+    });
+    const isSame = foreignKeys.every((key, i) => key === current.foreignKeys[i]);
+    if (!isSame) schema.putTable(info, { ...current, foreignKeys });
+  }
+}
+
+/** Returns the foreign key with the new names of its referenced columns, or the same object if none was renamed. */
+function withNewNames(key: ForeignKeyInfo, before: TableInfo, after: TableInfo, child: string): ForeignKeyInfo {
+  const referencedColumns = key.referencedColumns.map((name) => {
+    const old = columnNamed(before, name);
+    if (old === undefined) return name;
+    const column = after.columns.find(({ id }) => id === old.id);
+    if (column === undefined) throw sqlErrors.fkColumnCannotDropChild(old.name, key.name, child);
+    return column.name === old.name ? name : column.name;
+  });
+  return referencedColumns.every((name, i) => name === key.referencedColumns[i]) ? key : { ...key, referencedColumns };
+}
+
+/** Verifies that a new table is compatible with existing foreign keys that already reference its name. */
+export function checkWaitingReferences(schema: SchemaEdit, database: string, table: TableInfo): void {
+  for (const { tables } of schema.databases().values()) {
+    for (const child of tables.values()) {
+      for (const key of child.foreignKeys) {
+        if (key.referencedDatabase === database && key.referencedTable === table.name) checkPair(child, key, table);
+      }
+    }
+  }
+}

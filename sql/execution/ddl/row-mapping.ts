@@ -1,0 +1,207 @@
+/** Converts rows from a table's old definition to its new one during ALTER TABLE. */
+
+import {
+  type ColumnAssigner,
+  type ColumnInfo,
+  columnAssigner,
+  converter,
+  DateTime,
+  type Datum,
+  Decimal,
+  defaultCollation,
+  deriveEvaluation,
+  type EvaluationContext,
+  type FieldType,
+  fieldTypes,
+  implicitDefault,
+  SqlError,
+  sqlErrors,
+  type TableInfo,
+  textFunction,
+} from '../../../engine/index.ts';
+import { rowBinder } from '../../planning/binder/table-expression.ts';
+import { finishRow, type RowValue, tableRules } from '../../schema/table/table-rules.ts';
+import { RowNumbering } from './auto-increment.ts';
+import type { RowMapping } from './backfill.ts';
+import { isCopyInMysql, mysqlCopiesRows } from './compatibility/mysql-copies.ts';
+import {
+  convertingAsSource,
+  isFromMysql,
+  refusalOfDefaults,
+  refusalOfNumbering,
+} from './compatibility/source-values.ts';
+import { keptColumns } from './compatibility/table-checks.ts';
+import type { DdlContext } from './ddl-context.ts';
+import { sameStoredFormat } from './stored-form.ts';
+
+export function strictInsert(evaluation: EvaluationContext): EvaluationContext {
+  return deriveEvaluation(evaluation, { statementKind: 'insert' });
+}
+
+export function rowMapping(
+  context: DdlContext,
+  before: TableInfo,
+  after: TableInfo,
+  evaluation: EvaluationContext,
+): { readonly map: RowMapping; readonly numbering: RowNumbering } {
+  const rules = tableRules(after, rowBinder(context.environment));
+  // MySQL leaves values alone when it alters a table in place. They may come from another time zone or sql_mode.
+  const isInPlace = context.copiesAsMysql !== true && !mysqlCopiesRows(context, before, after);
+  const unchanged = keptColumns(before, after).filter(
+    ([old, column]) => isInPlace && (column.type.nullable || !old.type.nullable),
+  );
+  const kept = new Set(unchanged.map(([, { offset }]) => offset));
+  const generated = rules.generated.filter(({ offset }) => !kept.has(offset));
+  const recomputed = { ...rules, generated, checks: isInPlace ? [] : rules.checks };
+  const numbering = new RowNumbering(context, before, after);
+  const sources = after.columns.map((column) => {
+    const old = before.columns.find((candidate) => candidate.id === column.id);
+    if (old === undefined) return undefined;
+    const own = assignerOf(old.type, column);
+    const assign = isFromMysql(context)
+      ? convertingAsSource(old.type, column, own, () => assignerByText(old.type, column))
+      : own;
+    // A source has accepted its own values, whether or not it has copied the table.
+    const isValid = column.type.nullable || context.statement.replicatedStep !== undefined;
+    return {
+      offset: old.offset,
+      assign: sameStoredFormat(old.type, column.type) && isValid ? undefined : assign,
+    };
+  });
+  const isCopy = isCopyInMysql(before, after);
+  const map: RowMapping = (stored, number) => {
+    const row = context.copiesAsMysql === true ? stored.map(firstOccurrence) : stored;
+    const values: Datum[] = [];
+    after.columns.forEach((column, i) => {
+      const source = sources[i];
+      if (source !== undefined && kept.has(i)) values[i] = row[source.offset] ?? null;
+      else if (column.generated !== undefined) values[i] = null;
+      else if (column === numbering.column) values[i] = numbering.valueOf(source && (row[source.offset] ?? null));
+      else if (source === undefined)
+        values[i] = newValue(column, rules.defaults[i] as RowValue, values, evaluation, number);
+      else {
+        const value = row[source.offset] ?? null;
+        const isMissing = value === null && !column.type.nullable;
+        if (isMissing && (isCopy || !evaluation.sqlMode.strict) && column.type.name === 'timestamp')
+          values[i] = (rules.missing[i] as RowValue)(values, evaluation, number);
+        else if (isMissing) values[i] = insteadOfNull(column, evaluation, number, isCopy);
+        else values[i] = source.assign === undefined ? value : source.assign(evaluation, value, number);
+      }
+    });
+    finishRow(recomputed, values, evaluation, number);
+    return values;
+  };
+  if (!isFromMysql(context)) return { map, numbering };
+  const [ofDefaults, ofNumbering] = [refusalOfDefaults(before, after), refusalOfNumbering(before)];
+  const checked: RowMapping = (row, number) => {
+    const values = map(row, number);
+    const refusal = ofDefaults ?? (numbering.hasGenerated && number > 1 ? ofNumbering : undefined);
+    if (refusal !== undefined) throw refusal;
+    return values;
+  };
+  return { map: checked, numbering };
+}
+
+function firstOccurrence(value: Datum): Datum {
+  return value instanceof DateTime ? value.withRepeatSeconds(0) : value;
+}
+
+/**
+ * Returns whether the value is converted through its string form. In an INSERT, by contrast, a number selects an ENUM
+ * or SET member, a DOUBLE is rounded to fit, and JSON needs a CAST.
+ */
+function goesByText(from: FieldType, to: FieldType): boolean {
+  switch (to.class) {
+    case 'json':
+      return !['json', 'string', 'bytes'].includes(from.class);
+    case 'string':
+    case 'bytes':
+      return from.class === 'real';
+    case 'enum':
+    case 'set':
+      return ['int', 'decimal', 'real'].includes(from.class) && from.name !== 'bit';
+    default:
+      return false;
+  }
+}
+
+const INTEGER = fieldTypes.bigint();
+const ZERO = Decimal.fromInt(0);
+const DATA_TOO_LONG = 1406;
+
+function isShortenedString(from: FieldType, to: FieldType): boolean {
+  const isSized = ['char', 'varchar', 'binary', 'varbinary'].includes(from.name);
+  return isSized && from.name === to.name && from.charset === to.charset && to.length < from.length;
+}
+
+/** MySQL copies such a string without converting it, and then raises 1265 instead of 1406 if it does not fit. */
+function reportingTruncation(assign: ColumnAssigner, { name }: ColumnInfo): ColumnAssigner {
+  return (evaluation, value, number) => {
+    try {
+      return assign(evaluation, value, number);
+    } catch (error) {
+      throw error instanceof SqlError && error.errno === DATA_TOO_LONG
+        ? sqlErrors.warnDataTruncated(name, number)
+        : error;
+    }
+  };
+}
+
+function assignerOf(from: FieldType, column: ColumnInfo): ColumnAssigner {
+  const { type: to } = column;
+  // Unlike INSERT, ALTER TABLE takes a BIT value for a number, and not for a string of bytes.
+  if (from.name === 'bit' && /^(var)?(char|binary)$/.test(to.name))
+    return columnAssigner({ ...INTEGER, unsigned: true }, column);
+  if (
+    (to.name === 'bit' && from.class !== 'int' && from.class !== 'decimal') ||
+    (to.name === 'year' && from.class === 'real')
+  ) {
+    const [toInteger, assign] = [
+      converter({ kind: 'column', index: 0, type: from, name: column.name }, INTEGER),
+      columnAssigner(INTEGER, column),
+    ];
+    return (evaluation, value, number) =>
+      assign(evaluation, value === null ? null : toInteger(evaluation, value), number);
+  }
+  if (from.class === 'decimal' && column.type.class === 'int' && column.type.name !== 'bit') {
+    // Unlike INSERT, ALTER TABLE rounds before it checks the sign, so -0.01 fits an unsigned column.
+    const assign = columnAssigner(from, column);
+    return (evaluation, value, number) =>
+      assign(evaluation, value instanceof Decimal && value.round(0).sign === 0 ? ZERO : value, number);
+  }
+  if (isShortenedString(from, column.type)) return reportingTruncation(columnAssigner(from, column), column);
+  return goesByText(from, to) ? assignerByText(from, column) : columnAssigner(from, column);
+}
+
+function assignerByText(from: FieldType, column: ColumnInfo): ColumnAssigner {
+  const text = textFunction(from);
+  const assign = columnAssigner(fieldTypes.longtext(defaultCollation), column);
+  return (evaluation, value, number) => assign(evaluation, value === null ? null : text(value), number);
+}
+
+/**
+ * Returns the replacement for NULL in a column that becomes NOT NULL. In strict mode it throws 1265 if MySQL would copy
+ * the table, and 1138 otherwise.
+ */
+function insteadOfNull(
+  { name, type }: ColumnInfo,
+  evaluation: EvaluationContext,
+  number: number,
+  isCopy: boolean,
+): Datum {
+  const truncated = sqlErrors.warnDataTruncated(name, number);
+  if (evaluation.sqlMode.strict) throw isCopy ? truncated : sqlErrors.invalidUseOfNull();
+  evaluation.warnError(truncated);
+  return type.class === 'enum' ? 0 : implicitDefault(type);
+}
+
+function newValue(
+  column: ColumnInfo,
+  value: RowValue,
+  row: readonly Datum[],
+  evaluation: EvaluationContext,
+  number: number,
+): Datum {
+  if (column.default.kind === 'none') return column.type.nullable ? null : implicitDefault(column.type);
+  return value(row, evaluation, number);
+}

@@ -1,0 +1,298 @@
+/** SHOW CREATE TABLE, VIEW and DATABASE: text that creates the object again, in MySQL 8.0's form. */
+
+import {
+  type ColumnInfo,
+  type DatabaseInfo,
+  type FieldType,
+  type ForeignKeyInfo,
+  findCharset,
+  type IndexInfo,
+  type TableInfo,
+  textFunction,
+  type ViewInfo,
+} from '../../../engine/index.ts';
+import { quoteIdentifier } from '../../../parser/index.ts';
+import { AUTO_ID_CACHE } from '../../schema/catalog/id-allocator.ts';
+import { ttlColumn, ttlOf } from '../../schema/catalog/table-ttl.ts';
+import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
+import { policyOf } from '../../schema/placement/placed-table.ts';
+import { DEFAULT_RANGE_BITS } from './column-definition.ts';
+import { byName } from './constraint-names.ts';
+import { partitionText } from './show-partitions.ts';
+import { engineOf, shownOptions } from './table-options.ts';
+
+function quoteText(text: string): string {
+  return `'${text.replaceAll('\\', '\\\\').replaceAll("'", "''").replaceAll('\n', '\\n').replaceAll('\0', '\\0')}'`;
+}
+
+export function showCreateDatabase(
+  info: Pick<DatabaseInfo, 'name' | 'charset' | 'collation'>,
+  ifNotExists: boolean,
+): string {
+  const isDefault = findCharset(info.charset)?.defaultCollation === info.collation && info.charset !== 'utf8mb4';
+  const collate = isDefault ? '' : ` COLLATE ${info.collation}`;
+  const exists = ifNotExists ? '/*!32312 IF NOT EXISTS*/ ' : '';
+  return `CREATE DATABASE ${exists}${quoteIdentifier(info.name)} /*!40100 DEFAULT CHARACTER SET ${info.charset}${collate} */ /*!80016 DEFAULT ENCRYPTION='N' */`;
+}
+
+/** Formats a placement policy as a comment that only TiDB executes, or '' if there is none. */
+export function placementText(policy: string | undefined): string {
+  return policy === undefined ? '' : ` /*T![placement] PLACEMENT POLICY=${quoteIdentifier(policy)} */`;
+}
+
+/** Like `showCreateDatabase`, but includes the placement policy. */
+export function showPlacedDatabase(
+  info: Pick<DatabaseInfo, 'name' | 'charset' | 'collation' | 'placement'>,
+  ifNotExists: boolean,
+): string {
+  return `${showCreateDatabase(info, ifNotExists)}${placementText(info.placement?.name)}`;
+}
+
+/** Formats AUTO_ID_CACHE as a comment that MySQL ignores, or '' if the table has the default. */
+export function idCacheText({ options }: TableInfo): string {
+  const size = options[AUTO_ID_CACHE] ?? '0';
+  return size === '0' ? '' : ` /*T![auto_id_cache] AUTO_ID_CACHE=${size} */`;
+}
+
+/** Formats the row expiry options as comments that MySQL ignores, or '' if the table has none. */
+export function ttlText(table: TableInfo): string {
+  const ttl = ttlOf(table);
+  const column = ttl && ttlColumn(table, ttl);
+  if (ttl === undefined || column === undefined) return '';
+  const options = [
+    `TTL=${quoteIdentifier(column.name)} + INTERVAL ${ttl.interval}`,
+    `TTL_ENABLE='${ttl.isEnabled ? 'ON' : 'OFF'}'`,
+    `TTL_JOB_INTERVAL='${ttl.jobInterval}'`,
+  ];
+  return options.map((option) => ` /*T![ttl] ${option} */`).join('');
+}
+
+/** Like `showCreateTable`, but includes AUTO_ID_CACHE, the TTL and the placement policies of the table and its partitions. */
+export function showPlacedTable(database: string, table: TableInfo, nextId: bigint): string {
+  return createText(database, table, nextId, placementText, idCacheText(table) + ttlText(table));
+}
+
+/** `nextId` is the AUTO_INCREMENT or AUTO_RANDOM_BASE value to show. It is omitted if it is 1. */
+export function showCreateTable(database: string, table: TableInfo, nextId: bigint): string {
+  return createText(database, table, nextId, () => '');
+}
+
+function createText(
+  database: string,
+  table: TableInfo,
+  nextId: bigint,
+  placement: (policy: string | undefined) => string,
+  extensions = '',
+): string {
+  const lines = [
+    ...table.columns.filter(isShown).map((column) => columnLine(table, column)),
+    ...table.indexes.filter(({ state }) => state === 'public').map((index) => indexLine(table, index)),
+    ...byName(table.foreignKeys).map((key) => foreignKeyLine(database, key)),
+    ...byName(table.checks).map(
+      (check) =>
+        `CONSTRAINT ${quoteIdentifier(check.name)} CHECK (${check.text})${check.enforced ? '' : ' /*!80016 NOT ENFORCED */'}`,
+    ),
+  ];
+  const body = lines.map((line) => `  ${line}`).join(',\n');
+  const kind = isTemporaryTable(table) ? 'TEMPORARY TABLE' : 'TABLE';
+  const partitions = table.partitioning === undefined ? '' : `\n${partitionText(table.partitioning, placement)}`;
+  return `CREATE ${kind} ${quoteIdentifier(table.name)} (\n${body}\n) ${tableOptions(table, nextId)}${extensions}${placement(policyOf(table))}${partitions}`;
+}
+
+/**
+ * Returns the part of CREATE TABLE after the name, for a copy of `table`. The collation is omitted if it is the
+ * database's default.
+ */
+export function showTableLike(table: TableInfo, database: Pick<DatabaseInfo, 'collation'> | undefined): string {
+  const text = showCreateTable('', { ...table, foreignKeys: [] }, 1n);
+  const shown = text.slice(text.indexOf(' (\n') + 1);
+  return table.collation === database?.collation ? shown.replace(/ DEFAULT CHARSET=\w+(?: COLLATE=\w+)?/, '') : shown;
+}
+
+function isShown(column: ColumnInfo): boolean {
+  return column.state === 'public' && column.isIndexExpression !== true;
+}
+
+function tableOptions(table: TableInfo, nextId: bigint): string {
+  const parts = [`ENGINE=${engineOf(table)}`];
+  const isRandom = table.columns.some(({ autoRandom }) => autoRandom !== undefined);
+  if (nextId > 1n && !isRandom) parts.push(`AUTO_INCREMENT=${nextId}`);
+  parts.push(`DEFAULT CHARSET=${table.charset}`);
+  const isDefault = findCharset(table.charset)?.defaultCollation === table.collation;
+  if (!isDefault || table.charset === 'utf8mb4') parts.push(`COLLATE=${table.collation}`);
+  parts.push(...shownOptions(table));
+  if (table.comment !== '') parts.push(`COMMENT=${quoteText(table.comment)}`);
+  if (table.options['connection']) parts.push(`CONNECTION=${quoteText(table.options['connection'])}`);
+  if (nextId > 1n && isRandom) parts.push(`/*T![auto_rand_base] AUTO_RANDOM_BASE=${nextId} */`);
+  const sharding = [
+    ...(table.shardRowIdBits === undefined ? [] : [`SHARD_ROW_ID_BITS=${table.shardRowIdBits}`]),
+    ...(table.preSplitRegions === undefined ? [] : [`PRE_SPLIT_REGIONS=${table.preSplitRegions}`]),
+  ];
+  if (sharding.length > 0) parts.push(`/*T! ${sharding.join(' ')} */`);
+  return parts.join(' ');
+}
+
+/** Formats AUTO_RANDOM as a comment that MySQL ignores. */
+export function autoRandomText({ shardBits, rangeBits }: NonNullable<ColumnInfo['autoRandom']>): string {
+  return `/*T![auto_rand] AUTO_RANDOM(${shardBits}${rangeBits === DEFAULT_RANGE_BITS ? '' : `, ${rangeBits}`}) */`;
+}
+
+/* ------------------------------------------------------------------ columns */
+
+/** A column's type as SHOW CREATE TABLE and information_schema's COLUMN_TYPE write it. */
+export function typeText(type: FieldType): string {
+  if (type.geometry !== undefined) return type.geometry.kind;
+  const sign = `${type.unsigned && !type.zerofill ? ' unsigned' : ''}${type.zerofill ? ' unsigned zerofill' : ''}`;
+  switch (type.name) {
+    case 'tinyint':
+      if (type.length === 1 && !type.unsigned) return 'tinyint(1)';
+      return `tinyint${width(type)}${sign}`;
+    case 'smallint':
+    case 'mediumint':
+    case 'int':
+    case 'bigint':
+      return `${type.name}${width(type)}${sign}`;
+    case 'decimal':
+      return `decimal(${type.length},${type.scale})${sign}`;
+    case 'float':
+    case 'double':
+      return `${type.name}${type.scale < 31 ? `(${type.length},${type.scale})` : ''}${sign}`;
+    case 'bit':
+    case 'char':
+    case 'varchar':
+    case 'binary':
+    case 'varbinary':
+      return `${type.name}(${type.length})`;
+    case 'datetime':
+    case 'timestamp':
+    case 'time':
+      return type.scale > 0 ? `${type.name}(${type.scale})` : type.name;
+    case 'enum':
+    case 'set':
+      return `${type.name}(${type.elements.map(quoteText).join(',')})`;
+    default:
+      return type.name;
+  }
+}
+
+function width(type: FieldType): string {
+  return type.zerofill ? `(${type.length})` : '';
+}
+
+export function columnLine(table: TableInfo, column: ColumnInfo): string {
+  const { type } = column;
+  const parts = [quoteIdentifier(column.name), type.geometry?.kind ?? column.declaredType ?? typeText(type)];
+  if (type.class === 'string' || type.class === 'enum' || type.class === 'set')
+    parts.push(...collationParts(table, column));
+  if (column.generated !== undefined) {
+    const { text, stored } = column.generated;
+    parts.push(`GENERATED ALWAYS AS (${text}) ${stored ? 'STORED' : 'VIRTUAL'}`);
+  }
+  if (!type.nullable) parts.push('NOT NULL');
+  else if (type.name === 'timestamp') parts.push('NULL');
+  if (type.geometry?.srid !== undefined) parts.push(`/*!80003 SRID ${type.geometry.srid} */`);
+  parts.push(...defaultParts(column));
+  if (column.onUpdateNow) {
+    parts.push(`ON UPDATE CURRENT_TIMESTAMP${type.scale > 0 ? `(${type.scale})` : ''}`);
+  }
+  if (column.autoIncrement) parts.push('AUTO_INCREMENT');
+  if (column.autoRandom !== undefined) parts.push(autoRandomText(column.autoRandom));
+  if (column.invisible) parts.push('/*!80023 INVISIBLE */');
+  if (column.comment !== '') parts.push(`COMMENT ${quoteText(column.comment)}`);
+  return parts.join(' ');
+}
+
+/** The character set and collation are shown if they differ from the table's or were declared explicitly. */
+function collationParts(table: TableInfo, { type, namesCollation }: ColumnInfo): string[] {
+  const { name: charset, defaultCollation } = type.charset;
+  const shown: string[] = [];
+  if (type.collation.name !== table.collation || namesCollation === true) shown.push(`CHARACTER SET ${charset}`);
+  const isNamed = type.collation.name !== defaultCollation || namesCollation === true;
+  // The default collation of utf8mb4 differs between MySQL versions, so it is always shown.
+  const isModern = charset === 'utf8mb4' && shown.length > 0;
+  if (isNamed || isModern) shown.push(`COLLATE ${type.collation.name}`);
+  return shown;
+}
+
+const NO_DEFAULT: ReadonlySet<string> = new Set([
+  'tinytext',
+  'text',
+  'mediumtext',
+  'longtext',
+  'tinyblob',
+  'blob',
+  'mediumblob',
+  'longblob',
+]);
+
+export function defaultParts(column: ColumnInfo): string[] {
+  const { default: given, type } = column;
+  if (column.generated !== undefined || column.autoIncrement) return [];
+  if (given.kind === 'expression') return [`DEFAULT ${given.text}`];
+  if (given.kind === 'none' && given.dropped === true) return [];
+  const isNull = type.nullable && (given.kind === 'none' || given.value === null);
+  if (isNull) return NO_DEFAULT.has(type.name) && column.declaredType === undefined ? [] : ['DEFAULT NULL'];
+  if (given.kind === 'none' || given.value === null) return [];
+  if (type.name === 'bit') return [`DEFAULT b'${BigInt(given.value as number | bigint).toString(2)}'`];
+  if (type.class === 'bytes') return [`DEFAULT ${bytesText(given.value as Uint8Array)}`];
+  const text = textFunction(type)(given.value);
+  return [`DEFAULT ${quoteText(text)}`];
+}
+
+/** Prints bytes as a string if they are valid UTF-8, and otherwise in hex. */
+function bytesText(value: Uint8Array): string {
+  const bytes = Buffer.from(value);
+  const text = bytes.toString('utf8');
+  return Buffer.from(text, 'utf8').equals(bytes) ? quoteText(text) : `0x${bytes.toString('hex').toUpperCase()}`;
+}
+
+/* ------------------------------------------------------------------ keys */
+
+function indexLine(table: TableInfo, index: IndexInfo): string {
+  const columns = index.columns.map((part) => {
+    const column = table.columns[part.columnOffset];
+    const isExpression = column?.isIndexExpression === true;
+    const name = isExpression ? `(${column.generated?.text})` : quoteIdentifier(column?.name ?? '');
+    return `${name}${part.prefixLength >= 0 ? `(${part.prefixLength})` : ''}${part.descending ? ' DESC' : ''}`;
+  });
+  const list = `(${columns.join(',')})`;
+  const using = index.namesBtree === true ? ' USING BTREE' : '';
+  const comment = index.comment === '' ? '' : ` COMMENT ${quoteText(index.comment)}`;
+  const parser = index.parser === undefined ? '' : ` /*!50100 WITH PARSER ${quoteIdentifier(index.parser)} */ `;
+  const options = `${using}${comment}${index.invisible ? ' /*!80000 INVISIBLE */' : ''}${parser}`;
+  if (index.primary) return `PRIMARY KEY ${list}${options}`;
+  const kind = index.unique
+    ? 'UNIQUE KEY'
+    : index.kind === 'fulltext'
+      ? 'FULLTEXT KEY'
+      : index.kind === 'spatial'
+        ? 'SPATIAL KEY'
+        : 'KEY';
+  return `${kind} ${quoteIdentifier(index.name)} ${list}${options}`;
+}
+
+function foreignKeyLine(database: string, key: ForeignKeyInfo): string {
+  return `CONSTRAINT ${quoteIdentifier(key.name)} ${foreignKeyClause(database, key)}`;
+}
+
+/** A foreign key without its name. */
+export function foreignKeyClause(database: string, key: ForeignKeyInfo): string {
+  const list = (names: readonly string[]): string => names.map(quoteIdentifier).join(', ');
+  const qualifier = key.referencedDatabase === database ? '' : `${quoteIdentifier(key.referencedDatabase)}.`;
+  const onDelete = key.onDelete === 'NO ACTION' ? '' : ` ON DELETE ${key.onDelete}`;
+  const onUpdate = key.onUpdate === 'NO ACTION' ? '' : ` ON UPDATE ${key.onUpdate}`;
+  return `FOREIGN KEY (${list(key.columns)}) REFERENCES ${qualifier}${quoteIdentifier(key.referencedTable)} (${list(key.referencedColumns)})${onDelete}${onUpdate}`;
+}
+
+/* ------------------------------------------------------------------ views */
+
+/** If `database` is given, the view and its tables are printed with qualified names. */
+export function showCreateView(name: string, view: ViewInfo, database?: string): string {
+  const [user = '', host = ''] = view.definer.split('@');
+  const check = view.checkOption === 'NONE' ? '' : ` WITH ${view.checkOption} CHECK OPTION`;
+  const columns = view.hasColumnList === false ? '' : `(${view.columns.map(quoteIdentifier).join(',')}) `;
+  const select = database === undefined ? (view.shown ?? view.select) : view.select;
+  const fullName =
+    database === undefined ? quoteIdentifier(name) : `${quoteIdentifier(database)}.${quoteIdentifier(name)}`;
+  return `CREATE ALGORITHM=${view.algorithm} DEFINER=${quoteIdentifier(user)}@${quoteIdentifier(host)} SQL SECURITY ${view.security} VIEW ${fullName} ${columns}AS ${select}${check}`;
+}

@@ -1,0 +1,97 @@
+/** Decides whether an ALTER TABLE changes only metadata or must rewrite every row. */
+
+import type { ColumnInfo, FieldType, TableInfo } from '../../../engine/index.ts';
+import { partitionFunction } from '../../schema/partition/partition-function.ts';
+
+/** Returns whether existing values are valid for the new type without conversion, in rows and in indexes. */
+export function sameStoredFormat(old: FieldType, next: FieldType): boolean {
+  if (old.class !== next.class || old.collation !== next.collation) return false;
+  if (old.name === 'varchar' && next.name === 'char') return false;
+  if (next.geometry !== undefined && !isKept(old.geometry, next.geometry)) return false;
+  if (old.name === next.name && old.length === next.length && old.scale === next.scale) {
+    return old.unsigned === next.unsigned && old.elements.every((element, i) => next.elements[i] === element);
+  }
+  switch (next.class) {
+    case 'int':
+      if (old.name === 'bit') return next.name === 'bit' && old.length <= next.length;
+      return old.unsigned === next.unsigned && integerWidth(old) <= integerWidth(next) && old.name !== 'year';
+    case 'string':
+    case 'bytes':
+      return old.length <= next.length && old.name !== 'binary' && next.name !== 'binary';
+    case 'enum':
+    case 'set':
+      return old.elements.every((element, i) => next.elements[i] === element);
+    default:
+      return old.name === next.name && old.length === next.length && old.scale === next.scale;
+  }
+}
+
+/** Returns whether the new column accepts every geometry that the old one does. */
+function isKept(old: FieldType['geometry'], next: NonNullable<FieldType['geometry']>): boolean {
+  const isKind = next.kind === 'geometry' ? old !== undefined : old?.kind === next.kind;
+  return isKind && (next.srid === undefined || old?.srid === next.srid);
+}
+
+function integerWidth(type: FieldType): number {
+  return ['tinyint', 'smallint', 'mediumint', 'int', 'bigint'].indexOf(type.name);
+}
+
+export function needsCopy(before: TableInfo, after: TableInfo): boolean {
+  const oldPrimary = before.indexes.find((index) => index.primary)?.id;
+  const newPrimary = after.indexes.find((index) => index.primary);
+  if (oldPrimary !== newPrimary?.id || before.pkIsHandle !== after.pkIsHandle) return true;
+  if (before.partitioning !== after.partitioning || mayMoveRows(before, after)) return true;
+  return after.columns.some((column) => {
+    const old = before.columns.find((candidate) => candidate.id === column.id);
+    if (old === undefined) return column.autoIncrement || column.generated !== undefined || isVolatileDefault(column);
+    if (old.type.nullable && !column.type.nullable) return true;
+    if (column.autoIncrement && !old.autoIncrement) return true;
+    if ((old.generated?.text ?? '') !== (column.generated?.text ?? '')) return true;
+    return !sameStoredFormat(old.type, column.type);
+  });
+}
+
+/** Returns whether a partition column changes type, which may move rows to other partitions. */
+function mayMoveRows(before: TableInfo, after: TableInfo): boolean {
+  if (after.partitioning === undefined) return false;
+  return partitionFunction(after).offsets.some((offset) => {
+    const column = after.columns[offset];
+    const old = before.columns.find(({ id }) => id === column?.id);
+    return old !== undefined && old.type !== column?.type && !isSameType(old.type, column?.type);
+  });
+}
+
+export function isSameType(old: FieldType, next: FieldType | undefined): boolean {
+  return old.name === next?.name && old.length === next.length && old.collation === next.collation;
+}
+
+/** Returns whether the default is evaluated per row, which is true of every expression except CURRENT_TIMESTAMP. */
+export function isVolatileDefault(column: ColumnInfo): boolean {
+  return column.default.kind === 'expression' && column.default.text.startsWith('(');
+}
+
+/** Returns whether rows have the same handles in both tables. */
+export function keepsHandles(before: TableInfo, after: TableInfo): boolean {
+  if (before.pkIsHandle !== after.pkIsHandle || before.isCommonHandle !== after.isCommonHandle) return false;
+  if (!before.pkIsHandle && !before.isCommonHandle) return true;
+  const [old, next] = [primaryColumns(before), primaryColumns(after)];
+  return (
+    old.length === next.length &&
+    old.every(({ column, prefixLength }, i) => {
+      const other = next[i];
+      return (
+        column.id === other?.column.id &&
+        prefixLength === other.prefixLength &&
+        sameStoredFormat(column.type, other.column.type)
+      );
+    })
+  );
+}
+
+function primaryColumns(table: TableInfo): readonly { readonly column: ColumnInfo; readonly prefixLength: number }[] {
+  const primary = table.indexes.find((index) => index.primary);
+  return (primary?.columns ?? []).flatMap(({ columnOffset, prefixLength }) => {
+    const column = table.columns[columnOffset];
+    return column === undefined ? [] : [{ column, prefixLength }];
+  });
+}

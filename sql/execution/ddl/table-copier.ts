@@ -1,0 +1,299 @@
+/**
+ * Copies a table into a hidden new table (the shadow table) for an online ALTER TABLE. Concurrent writers do not write
+ * to the copy. They only record the handles of the rows that they change in a change log (`notesId`). A row that does
+ * not fit the new definition therefore fails the ALTER TABLE, never the writer.
+ *
+ * Each page of rows is read at a new timestamp, so it includes all changes logged before that. To catch up, the copier
+ * reads the log at some timestamp, deletes the logged rows that it has already copied, and reinserts them as of that
+ * timestamp. The copy then equals the table at that timestamp, so a duplicate key in the copy is a real duplicate.
+ */
+
+import {
+  type Key,
+  type KeyRange,
+  type KvPair,
+  keyFromBytes,
+  keyToBytes,
+  nextKey,
+  type TableId,
+  type Ts,
+  type YieldPoint,
+} from '../../../base/index.ts';
+import {
+  type Datum,
+  type Handle,
+  recordPrefix,
+  recordRange,
+  SqlError,
+  sqlErrors,
+  type TableInfo,
+  type TimeZone,
+} from '../../../engine/index.ts';
+import type { Snapshot, Storage, Transaction } from '../../../tikv-lite/index.ts';
+import { notedHandle, type TableCodec, tableCodec } from '../../schema/table/table-codec.ts';
+import { TableWriter } from '../../schema/table/table-writer.ts';
+
+const PAGE = 512;
+const PAGE_BYTES = 8 << 20;
+const TRANSACTION_BYTES = 256 << 20;
+const MAX_OPEN = 3;
+/** After this many pages, the copier waits for all commits and reports its position. */
+const GROUP = 16;
+const DUPLICATE = sqlErrors.dupEntry('', '').errno;
+
+export interface CopyOptions {
+  readonly storage: Storage;
+  /** The source table as writers see it, with `notesId` set. */
+  readonly from: TableInfo;
+  readonly to: TableInfo;
+  /** The id of the map from old to new row handles. Undefined if the handles do not change. */
+  readonly handlesId: TableId | undefined;
+  /** The hidden row id after which new ones are assigned. */
+  readonly firstRowId: bigint;
+  readonly zone: TimeZone;
+  /**
+   * Converts a row. `number` is the row number on the first copy, when warnings are raised, and undefined on later
+   * ones.
+   */
+  map(row: readonly Datum[], number: number | undefined): Datum[];
+  readonly yieldPoint: YieldPoint;
+}
+
+export class TableCopier {
+  readonly #options: CopyOptions;
+  readonly #source: TableCodec;
+  readonly #target: TableWriter;
+  readonly #notesId: TableId;
+  /** The commits in flight. */
+  readonly #open = new Map<Transaction, Promise<void>>();
+  #failure: { readonly error: unknown } | undefined;
+  /** Rows below this key have been copied. Undefined means all rows. */
+  #position: Key | undefined;
+  #rows = 0;
+  #lastRowId: bigint;
+  /** If true, an earlier copier may have copied rows beyond its last reported position. */
+  readonly #isResumed: boolean;
+
+  /**
+   * `position` is the last one that an earlier copier reported, null if it reported none, and undefined if there was no
+   * earlier copier.
+   */
+  constructor(options: CopyOptions, position: string | null | undefined) {
+    const { from, to } = options;
+    if (from.notesId === undefined) throw new Error(`table ${from.name} has no change log for the copy`);
+    this.#options = options;
+    this.#source = tableCodec(from);
+    this.#target = new TableWriter(to);
+    this.#notesId = from.notesId;
+    this.#lastRowId = options.firstRowId;
+    this.#isResumed = position !== undefined;
+    this.#position =
+      typeof position === 'string' ? keyFromBytes(Buffer.from(position, 'hex')) : recordRange(from.id).start;
+  }
+
+  get rows(): number {
+    return this.#rows;
+  }
+
+  get lastRowId(): bigint {
+    return this.#lastRowId;
+  }
+
+  /**
+   * Copies the remaining rows. `reached` receives positions from which a later copier can resume. Throws if a row does
+   * not fit, including 1062 for a duplicate.
+   */
+  async copy(reached: (position: string, rows: number) => Promise<void>): Promise<void> {
+    const { end } = recordRange(this.#options.from.id);
+    try {
+      for (let pages = 1; this.#position !== undefined; pages++) {
+        await this.#copyPage({ start: this.#position, end });
+        await this.#options.yieldPoint();
+        if (pages % GROUP !== 0 || this.#position === undefined) continue;
+        await this.#settle();
+        await reached(keyToBytes(this.#position).toString('hex'), this.#rows);
+      }
+    } finally {
+      await Promise.all(this.#open.values());
+    }
+    await this.#settle();
+  }
+
+  async #copyPage(range: KeyRange): Promise<void> {
+    // Collected before the timestamp is taken, because a commit in between would not be visible at it.
+    const behind = [...this.#open.keys()];
+    const ts = await this.#options.storage.currentTs();
+    const scanner = this.#options.storage.snapshot(ts).scan(range, { limit: PAGE });
+    const page = firstOf(await scanner.next(PAGE));
+    scanner.close();
+    const last = page.at(-1);
+    if (last === undefined) {
+      this.#position = undefined;
+      return;
+    }
+    const isCopied = !this.#isResumed && (await this.#append(ts, behind, page));
+    this.#position = nextKey(last.key);
+    if (!isCopied) {
+      await this.#settle();
+      await this.catchUp(page.map(({ key }) => this.#source.handleOf(key)));
+    }
+    this.#rows += page.length;
+  }
+
+  /**
+   * Writes rows that are not in the copy yet. Returns false on a duplicate key, which may belong to a row that has
+   * changed since it was copied.
+   */
+  async #append(ts: Ts, behind: readonly Transaction[], page: readonly KvPair[]): Promise<boolean> {
+    const transaction = this.#options.storage.begin(ts, {
+      mode: 'optimistic',
+      maxMemoryBytes: TRANSACTION_BYTES,
+      behind,
+    });
+    try {
+      let number = this.#rows;
+      for (const { key, value } of page) await this.#put(transaction, this.#source.handleOf(key), value, ++number);
+    } catch (error) {
+      await transaction.rollback();
+      if (error instanceof SqlError && error.errno === DUPLICATE) return false;
+      throw error;
+    }
+    const committed = Promise.resolve(transaction.commit()).then(
+      () => void this.#open.delete(transaction),
+      (error: unknown) => {
+        this.#failure ??= { error };
+        this.#open.delete(transaction);
+      },
+    );
+    this.#open.set(transaction, committed);
+    while (this.#open.size > MAX_OPEN) await this.#open.values().next().value;
+    return true;
+  }
+
+  /** `number` is the row number on the first copy, when warnings are raised, and undefined on later ones. */
+  async #put(transaction: Transaction, handle: Handle, value: Uint8Array, number: number | undefined): Promise<void> {
+    const { map, zone, from, to, handlesId } = this.#options;
+    const values = map(this.#source.rowDecoder().decode(handle, value, zone), number);
+    const keepsRowId = isHidden(from) && isHidden(to);
+    if (!keepsRowId && isHidden(to)) this.#lastRowId++;
+    const copied = keepsRowId ? handle : this.#target.codec.handle(values, this.#lastRowId, zone);
+    await this.#target.copy(transaction, { handle: copied, values }, zone);
+    if (handlesId !== undefined) transaction.put(handleKey(handlesId, handle), Buffer.from(copied, 'latin1'));
+  }
+
+  async #settle(): Promise<void> {
+    await Promise.all(this.#open.values());
+    if (this.#failure !== undefined) throw this.#failure.error;
+  }
+
+  /**
+   * Brings the copied part up to date, and also copies the rows `more`. Returns the number of change log entries.
+   * Throws 1062 for duplicates.
+   */
+  async catchUp(more: readonly Handle[] = []): Promise<number> {
+    const snapshot = this.#options.storage.snapshot(await this.#options.storage.currentTs());
+    for (let i = 0; i < more.length; i += PAGE) await this.#erase(more.slice(i, i + PAGE));
+    for await (const { handles } of this.#noted(snapshot)) await this.#erase(handles);
+    let notes = 0;
+    for await (const { handles, keys } of this.#noted(snapshot)) {
+      notes += keys.length;
+      await this.#putAgain(snapshot, handles, keys);
+    }
+    // Rows of `more` that were also in the change log have just been inserted, so they are erased first.
+    for (let i = 0; i < more.length; i += PAGE) {
+      await this.#erase(more.slice(i, i + PAGE));
+      await this.#putAgain(snapshot, more.slice(i, i + PAGE), []);
+    }
+    return notes;
+  }
+
+  /**
+   * Yields pages of the change log: the handles of changed rows in the copied part, in order, and the keys of all
+   * entries on the page.
+   */
+  async *#noted(
+    snapshot: Snapshot,
+  ): AsyncGenerator<{ readonly handles: readonly Handle[]; readonly keys: readonly Key[] }> {
+    const scanner = snapshot.scan(recordRange(this.#notesId), {});
+    let last: Handle | undefined;
+    try {
+      for (;;) {
+        const page = await scanner.next(PAGE);
+        if (page.length === 0) return;
+        const handles: Handle[] = [];
+        for (const { key } of page) {
+          const handle = notedHandle(this.#notesId, key);
+          const isBelow = this.#position === undefined || this.#source.recordKey(handle) < this.#position;
+          const isCopied = isBelow || this.#isResumed;
+          if (isCopied && handle !== last) handles.push(handle);
+          last = handle;
+        }
+        yield { handles, keys: page.map(({ key }) => key) };
+        await this.#options.yieldPoint();
+      }
+    } finally {
+      scanner.close();
+    }
+  }
+
+  async #erase(handles: readonly Handle[]): Promise<void> {
+    const { handlesId, zone } = this.#options;
+    const { codec } = this.#target;
+    await this.#transact(async (transaction) => {
+      let copied: readonly Handle[] = handles;
+      if (handlesId !== undefined) {
+        const found = await transaction.batchGet(handles.map((handle) => handleKey(handlesId, handle)));
+        copied = [...found.values()].map((value) => Buffer.from(value).toString('latin1'));
+        for (const key of found.keys()) transaction.delete(key);
+      }
+      const rows = await transaction.batchGet(copied.map((handle) => codec.recordKey(handle)));
+      for (const [key, value] of rows) {
+        const handle = codec.handleOf(key);
+        this.#target.erase(transaction, { handle, values: codec.rowDecoder().decode(handle, value, zone) }, zone);
+      }
+    });
+  }
+
+  /** Reinserts rows as of `snapshot`, and deletes the processed change log entries `keys`. */
+  async #putAgain(snapshot: Snapshot, handles: readonly Handle[], keys: readonly Key[]): Promise<void> {
+    const rows = await snapshot.batchGet(handles.map((handle) => this.#source.recordKey(handle)));
+    await this.#transact(async (transaction) => {
+      for (const handle of handles) {
+        const value = rows.get(this.#source.recordKey(handle));
+        if (value !== undefined) await this.#put(transaction, handle, value, undefined);
+      }
+      for (const key of keys) transaction.delete(key);
+    });
+  }
+
+  async #transact(edit: (transaction: Transaction) => Promise<void>): Promise<void> {
+    const { storage } = this.#options;
+    const ts = await storage.currentTs();
+    const transaction = storage.begin(ts, { mode: 'optimistic', maxMemoryBytes: TRANSACTION_BYTES });
+    try {
+      await edit(transaction);
+      await transaction.commit();
+    } catch (error) {
+      await transaction.rollback();
+      throw error;
+    }
+  }
+}
+
+/** Returns as many rows as fit in one transaction, but at least one. */
+function firstOf(page: readonly KvPair[]): readonly KvPair[] {
+  let bytes = 0;
+  const count = page.findIndex(({ value }, i) => {
+    bytes += value.length;
+    return i > 0 && bytes > PAGE_BYTES;
+  });
+  return count < 0 ? page : page.slice(0, count);
+}
+
+function handleKey(handlesId: TableId, handle: Handle): Key {
+  return (recordPrefix(handlesId) + handle) as Key;
+}
+
+function isHidden(table: TableInfo): boolean {
+  return !table.pkIsHandle && !table.isCommonHandle;
+}

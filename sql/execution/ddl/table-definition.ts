@@ -1,0 +1,313 @@
+/**
+ * Builds a `TableInfo` from CREATE TABLE. Rows are clustered by primary key, and a single integer key is the row handle
+ * itself.
+ */
+
+import type { DatabaseId, TableId } from '../../../base/index.ts';
+import {
+  type CheckInfo,
+  type Collation,
+  type ColumnInfo,
+  type ForeignKeyInfo,
+  type IndexInfo,
+  sqlErrors,
+  type TableInfo,
+} from '../../../engine/index.ts';
+import type * as ddl from '../../../parser/index.ts';
+import { parseExpression } from '../../../parser/index.ts';
+import { expressionText } from '../../planning/binder/expression-text.ts';
+import { bindRowExpression, bindRowText } from '../../planning/binder/table-expression.ts';
+import { hasPrefix, type Keyed, promotedKey } from '../../schema/table/promoted-key.ts';
+import { type BuiltColumn, buildColumn, checkName } from './column-definition.ts';
+import { ConstraintNames } from './constraint-names.ts';
+import { type DdlContext, nowSeconds } from './ddl-context.ts';
+import { checkExpression } from './expression-rules.ts';
+import { buildForeignKey, foreignKeyRequest, impliedIndex, withoutRedundant } from './foreign-key.ts';
+import { expressionColumn, isNullableInMysql } from './functional-index.ts';
+import { buildIndex, type IndexedTable, type IndexRequest } from './index-definition.ts';
+import { readOptions } from './table-options.ts';
+
+export interface TablePlace {
+  readonly id: number;
+  readonly databaseId: DatabaseId;
+  readonly database: string;
+  readonly name: string;
+  /** The database's collation. */
+  readonly collation: Collation;
+}
+
+const MAX_COLUMNS = 4096;
+const MAX_INDEXES = 64;
+
+export function buildTable(
+  context: DdlContext,
+  definition: Pick<ddl.CreateTable, 'columns' | 'constraints' | 'options'>,
+  place: TablePlace,
+): TableInfo {
+  checkTableName(place.name);
+  const options = readOptions(context, definition.options, place.collation, place.name);
+  const built = definition.columns.map((column, offset) =>
+    buildColumn(context, column, { collation: options.collation }, { id: offset + 1, offset }),
+  );
+  const primaryParts = primaryColumns(definition, built);
+  const columns: ColumnInfo[] = built.map(({ column }) =>
+    primaryParts.has(column.name.toLowerCase()) ? withNotNull(column, definition) : column,
+  );
+  checkColumns(columns);
+  const wereNullable = new Set(built.flatMap(({ column }) => (column.type.nullable ? [column.id] : [])));
+  const indexes = sortIndexes(context, buildIndexes(context, definition, built, columns), columns, wereNullable);
+  const table: TableInfo = {
+    id: place.id as TableId,
+    databaseId: place.databaseId,
+    name: place.name,
+    charset: options.collation.charset,
+    collation: options.collation.name,
+    comment: options.comment,
+    columns,
+    indexes,
+    foreignKeys: buildForeignKeys(definition, built, place),
+    checks: buildChecks(context, definition, built, columns, place.name),
+    ...handleKind(columns, indexes),
+    autoIncrementStart: options.autoIncrement,
+    nextColumnId: columns.length + 1,
+    nextIndexId: indexes.length + 1,
+    createTime: nowSeconds(context),
+    updateTs: '0',
+    state: 'public',
+    options: options.others,
+  };
+  checkAutoIncrement(table);
+  checkPromotedKey(table);
+  checkColumnExpressions(context, table);
+  checkRequiredKey(context, table);
+  return table;
+}
+
+/** Throws 3750 for a table without a primary key under sql_require_primary_key. */
+export function checkRequiredKey({ statement }: DdlContext, table: TableInfo): void {
+  if (table.indexes.some(({ primary }) => primary)) return;
+  if ([1, 'ON'].includes(statement.variable('sql_require_primary_key').value as number | string)) {
+    throw sqlErrors.tableWithoutPrimaryKey();
+  }
+}
+
+export function checkTableName(name: string): void {
+  if (name === '' || name.endsWith(' ')) throw sqlErrors.wrongTableName(name);
+  if (name.length > 64) throw sqlErrors.tooLongIdent(name);
+}
+
+function withNotNull(column: ColumnInfo, definition: Pick<ddl.CreateTable, 'columns'>): ColumnInfo {
+  const options = definition.columns[column.offset]?.options ?? [];
+  if (options.some((option) => option.kind === 'null')) throw sqlErrors.primaryCantHaveNull();
+  return asKeyColumn(column);
+}
+
+/** Returns a column of the primary key, which is NOT NULL and so cannot keep NULL as its default. */
+export function asKeyColumn(column: ColumnInfo): ColumnInfo {
+  const hasNullDefault = column.default.kind === 'value' && column.default.value === null;
+  return { ...column, type: { ...column.type, nullable: false }, ...(hasNullDefault && { default: { kind: 'none' } }) };
+}
+
+function primaryColumns(
+  definition: Pick<ddl.CreateTable, 'constraints'>,
+  built: readonly BuiltColumn[],
+): ReadonlySet<string> {
+  const names = new Set<string>();
+  for (const { column, primaryKey } of built) if (primaryKey) names.add(column.name.toLowerCase());
+  for (const constraint of definition.constraints) {
+    if (constraint.kind !== 'index' || constraint.type !== 'primary') continue;
+    for (const part of constraint.parts) if (part.kind === 'column') names.add(part.name.name.toLowerCase());
+  }
+  return names;
+}
+
+export function checkColumns(columns: readonly ColumnInfo[]): void {
+  if (columns.length === 0) throw sqlErrors.tableMustHaveColumns();
+  if (columns.every((column) => column.invisible)) throw sqlErrors.tableWithoutVisibleColumn();
+  if (columns.length > MAX_COLUMNS) throw sqlErrors.tooManyFields();
+  const seen = new Set<string>();
+  for (const column of columns) {
+    checkName(column.name);
+    if (seen.has(column.name.toLowerCase())) throw sqlErrors.dupFieldName(column.name);
+    seen.add(column.name.toLowerCase());
+  }
+}
+
+/* ------------------------------------------------------------------ indexes */
+
+/** Builds the indexes. The hidden columns of functional indexes are appended to `columns`. */
+function buildIndexes(
+  context: DdlContext,
+  definition: Pick<ddl.CreateTable, 'constraints'>,
+  built: readonly BuiltColumn[],
+  columns: ColumnInfo[],
+): IndexInfo[] {
+  const requests: IndexRequest[] = [];
+  for (const { column, primaryKey, unique, references } of built) {
+    const parts = [ownPart(column)];
+    if (primaryKey) requests.push({ type: 'primary', name: undefined, parts, options: undefined });
+    if (unique) requests.push({ type: 'unique', name: undefined, parts, options: undefined });
+    requests.push(...references.map(impliedIndex));
+  }
+  for (const constraint of definition.constraints) {
+    if (constraint.kind === 'index') requests.push({ ...constraint, name: constraint.name?.name });
+    else if (constraint.kind === 'foreign-key') requests.push(impliedIndex(foreignKeyRequest(constraint)));
+  }
+  const needed = withoutRedundant(requests);
+  if (needed.length > MAX_INDEXES) throw sqlErrors.tooManyKeys(MAX_INDEXES);
+  const table: IndexedTable = {
+    columns: () => columns,
+    addExpression: (expression, index, position) => {
+      const place = { index, position, id: columns.length + 1, offset: columns.length };
+      const column = expressionColumn(context, expression, columns, place);
+      columns.push(column);
+      return column;
+    },
+  };
+  const indexes: IndexInfo[] = [];
+  for (const request of needed) indexes.push(buildIndex(request, table, indexes, indexes.length + 1, context));
+  return indexes;
+}
+
+export function ownPart(column: ColumnInfo): ddl.KeyPart {
+  return { kind: 'column', name: { name: column.name, quoted: false }, length: undefined, descending: false };
+}
+
+/**
+ * Sorts indexes in MySQL's order: primary, unique NOT NULL, other unique, non-unique, full-text. Among unique indexes
+ * of one group, prefix indexes come last. Remaining ties put indexes on virtual columns last. The columns in
+ * `wereNullable` still count as nullable in the indexes that precede the primary key, which has made them NOT NULL.
+ */
+export function sortIndexes(
+  context: DdlContext,
+  indexes: readonly IndexInfo[],
+  columns: readonly ColumnInfo[],
+  wereNullable: ReadonlySet<number>,
+): IndexInfo[] {
+  const primaryAt = indexes.findIndex(({ primary }) => primary);
+  const rank = (index: IndexInfo, at: number): number => {
+    if (index.primary) return 0;
+    if (index.kind === 'fulltext') return 6;
+    if (!index.unique) return 5;
+    const mayBeNull = index.columns.some(({ columnOffset }) => {
+      const column = columns[columnOffset];
+      if (column === undefined) return false;
+      return (at < primaryAt && wereNullable.has(column.id)) || isNullableInMysql(context, column, columns);
+    });
+    return (mayBeNull ? 3 : 1) + (hasPrefix(index) ? 1 : 0);
+  };
+  const virtual = (index: IndexInfo): number =>
+    Number(index.columns.some((part) => columns[part.columnOffset]?.generated?.stored === false));
+  return indexes
+    .map((index, at) => ({ index, order: 2 * rank(index, at) + virtual(index) }))
+    .sort((left, right) => left.order - right.order)
+    .map(({ index }) => index);
+}
+
+export function checkPromotedKey(table: Keyed): void {
+  if (promotedKey(table)?.invisible === true) throw sqlErrors.pkIndexCantBeInvisible();
+}
+
+export function handleKind(
+  columns: readonly ColumnInfo[],
+  indexes: readonly IndexInfo[],
+): Pick<TableInfo, 'pkIsHandle' | 'isCommonHandle'> {
+  const primary = indexes.find((index) => index.primary);
+  if (primary === undefined) return { pkIsHandle: false, isCommonHandle: false };
+  const [only] = primary.columns;
+  const type = only === undefined ? undefined : columns[only.columnOffset]?.type;
+  const isInt = type?.class === 'int' && type.name !== 'bit' && type.name !== 'year';
+  const pkIsHandle = primary.columns.length === 1 && isInt;
+  return { pkIsHandle, isCommonHandle: !pkIsHandle };
+}
+
+export function checkAutoIncrement(table: Keyed): void {
+  const automatic = table.columns.filter((column) => column.autoIncrement);
+  const [only] = automatic;
+  if (only === undefined) return;
+  const isKey = table.indexes.some(({ kind, columns }) => kind !== 'array' && columns[0]?.columnOffset === only.offset);
+  if (automatic.length > 1 || !isKey) throw sqlErrors.wrongAutoKey();
+}
+
+/* ------------------------------------------------------------------ constraints */
+
+function buildChecks(
+  context: DdlContext,
+  definition: Pick<ddl.CreateTable, 'constraints'>,
+  built: readonly BuiltColumn[],
+  columns: readonly ColumnInfo[],
+  table: string,
+): CheckInfo[] {
+  const requests: CheckRequest[] = [
+    ...built.flatMap(columnChecks),
+    ...definition.constraints
+      .filter((constraint) => constraint.kind === 'check')
+      .map((definition) => ({ definition, column: undefined })),
+  ];
+  const names = ConstraintNames.forChecks(table, []);
+  return requests
+    .toSorted((left, right) => left.definition.expression.start - right.definition.expression.start)
+    .map((request) => buildCheck(context, request, columns, table, names));
+}
+
+export interface CheckRequest {
+  readonly definition: Extract<ddl.TableConstraint, { kind: 'check' }>;
+  /** For a column constraint, its column. The check may reference no other. */
+  readonly column: ColumnInfo | undefined;
+  /** True if it is added by ALTER TABLE. */
+  readonly isAdded?: boolean;
+}
+
+export function columnChecks({ column, checks }: BuiltColumn): readonly CheckRequest[] {
+  return checks.map((definition) => ({ definition, column }));
+}
+
+export function buildCheck(
+  context: DdlContext,
+  { definition, column, isAdded }: CheckRequest,
+  columns: readonly ColumnInfo[],
+  table: string,
+  names: ConstraintNames,
+): CheckInfo {
+  const { expression, enforced } = definition;
+  const name = definition.name?.name ?? names.next();
+  checkExpression({ kind: 'check', name, column, isAdded }, expression, columns);
+  bindRowExpression(expression, table, columns, context.environment);
+  return { name, text: expressionText(expression, columns), enforced };
+}
+
+function buildForeignKeys(
+  definition: Pick<ddl.CreateTable, 'constraints'>,
+  built: readonly BuiltColumn[],
+  place: TablePlace,
+): ForeignKeyInfo[] {
+  const requests = built.flatMap(({ references }) => references);
+  for (const constraint of definition.constraints) {
+    if (constraint.kind === 'foreign-key') requests.push(foreignKeyRequest(constraint));
+  }
+  const names = ConstraintNames.forForeignKeys(place.name, []);
+  return requests.map((request) => buildForeignKey(request, place.database, names));
+}
+
+/**
+ * Validates generated columns and expression defaults. Expressions that `before` already had are not fully checked
+ * again.
+ */
+export function checkColumnExpressions(context: DdlContext, table: TableInfo, before?: TableInfo): void {
+  for (const column of table.columns) {
+    const old = before?.columns.find(({ id }) => id === column.id);
+    if (column.isIndexExpression === true) continue;
+    const { generated, default: given, name } = column;
+    if (generated !== undefined) {
+      const owner = { kind: 'generated column', name, column } as const;
+      if (old?.generated?.text !== generated.text) {
+        checkExpression(owner, parseExpression(generated.text), table.columns);
+      }
+      bindRowText(generated.text, table.name, table.columns, context.environment);
+    }
+    if (given.kind !== 'expression' || !given.text.startsWith('(')) continue;
+    if (old?.default.kind === 'expression' && old.default.text === given.text) continue;
+    checkExpression({ kind: 'default', name, column }, parseExpression(given.text), table.columns);
+    bindRowText(given.text, table.name, table.columns, context.environment);
+  }
+}

@@ -1,0 +1,230 @@
+/**
+ * The mutable definition of a table during ALTER TABLE. Columns are tracked by id, so that each action sees the result
+ * of the others. Index column offsets are reassigned at the end.
+ */
+
+import type { IndexId } from '../../../base/index.ts';
+import {
+  type CheckInfo,
+  type ColumnInfo,
+  type ForeignKeyInfo,
+  type IndexInfo,
+  isOrderedIndex,
+  sqlErrors,
+  type TableInfo,
+} from '../../../engine/index.ts';
+import type { ColumnPosition } from '../../../parser/index.ts';
+import type { DdlContext } from './ddl-context.ts';
+import { matchesImplicitPart } from './foreign-key.ts';
+import { type IndexRequest, isLongString } from './index-definition.ts';
+import { handleKind, sortIndexes } from './table-definition.ts';
+
+interface DraftPart {
+  readonly columnId: number;
+  readonly prefixLength: number;
+  readonly descending: boolean;
+}
+
+export interface DraftIndex {
+  readonly info: IndexInfo;
+  readonly parts: readonly DraftPart[];
+}
+
+export class TableDraft {
+  /** The table before the statement. */
+  readonly before: TableInfo;
+  columns: ColumnInfo[];
+  indexes: DraftIndex[];
+  foreignKeys: ForeignKeyInfo[];
+  checks: CheckInfo[];
+  /** The remaining table attributes. */
+  table: TableInfo;
+  nextColumnId: number;
+  nextIndexId: number;
+  /** The actions that did nothing because of IF EXISTS or IF NOT EXISTS. */
+  readonly skipped = new Set<object>();
+  /** The ids of the columns that a new primary key has made NOT NULL. */
+  readonly madeNotNull = new Set<number>();
+
+  constructor(table: TableInfo) {
+    this.before = table;
+    this.table = table;
+    this.columns = [...table.columns];
+    this.indexes = table.indexes.map((info) => ({ info, parts: partsById(info, table.columns) }));
+    this.foreignKeys = [...table.foreignKeys];
+    this.checks = [...table.checks];
+    this.nextColumnId = table.nextColumnId;
+    this.nextIndexId = table.nextIndexId;
+  }
+
+  find(name: string): ColumnInfo | undefined {
+    return findColumn(this.columns, name);
+  }
+
+  has(id: number): boolean {
+    return this.columns.some((column) => column.id === id);
+  }
+
+  /** Returns the current definition of the column that was called `name` before the statement. */
+  findOriginal(name: string): ColumnInfo | undefined {
+    const old = findColumn(this.before.columns, name);
+    return old && this.columns.find((column) => column.id === old.id);
+  }
+
+  /** Like `findOriginal`, but throws 1054 if there is no such column. */
+  original(name: string): ColumnInfo {
+    const found = this.findOriginal(name);
+    if (found === undefined) throw sqlErrors.badField(name, this.table.name);
+    return found;
+  }
+
+  findIndex(name: string): DraftIndex | undefined {
+    return this.indexes.find(({ info }) => info.name.toLowerCase() === name.toLowerCase());
+  }
+
+  /** Returns the columns with their current offsets, to which index parts and expressions are bound. */
+  numbered(): ColumnInfo[] {
+    return this.columns.map((column, offset) => (column.offset === offset ? column : { ...column, offset }));
+  }
+
+  /** Throws 1054 if the AFTER column does not exist. */
+  insert(column: ColumnInfo, position: ColumnPosition): void {
+    if (position === undefined) this.columns.push(column);
+    else if (position.kind === 'first') this.columns.unshift(column);
+    else {
+      const after = this.find(position.column.name);
+      if (after === undefined) throw sqlErrors.badField(position.column.name, this.table.name);
+      this.columns.splice(this.columns.indexOf(after) + 1, 0, column);
+    }
+  }
+
+  /** Replaces the column that has the same id. */
+  replace(column: ColumnInfo): void {
+    this.columns = this.columns.map((other) => (other.id === column.id ? column : other));
+  }
+
+  /** Drops the hidden columns of dropped functional indexes. */
+  dropUnusedExpressions(): void {
+    const used = new Set(this.indexes.flatMap(({ parts }) => parts.map((part) => part.columnId)));
+    this.columns = this.columns.filter((column) => column.isIndexExpression !== true || used.has(column.id));
+  }
+
+  dropColumn(column: ColumnInfo): void {
+    this.columns = this.columns.filter((other) => other !== column);
+  }
+
+  move(name: string, position: ColumnPosition): void {
+    const column = this.find(name);
+    if (column === undefined || position === undefined) return;
+    this.columns = this.columns.filter((other) => other !== column);
+    this.insert(column, position);
+  }
+
+  /**
+   * Removes dropped columns from indexes. A new column with the same name replaces the old one. An index that loses or
+   * changes a part gets a new id and is rebuilt.
+   */
+  settleIndexParts(): void {
+    this.indexes = this.indexes.flatMap((index) => {
+      const parts = index.parts.flatMap((part): DraftPart[] => {
+        const column = this.columns.find(({ id }) => id === part.columnId);
+        if (column !== undefined) return [withFittingPrefix(part, column)];
+        const old = this.before.columns.find(({ id }) => id === part.columnId);
+        const heir = old && this.find(old.name);
+        return heir === undefined ? [] : [withFittingPrefix({ ...part, columnId: heir.id }, heir)];
+      });
+      if (parts.every((part, i) => part === index.parts[i]) && parts.length === index.parts.length) return [index];
+      return parts.length === 0 ? [] : [{ info: { ...index.info, id: this.takeIndexId() }, parts }];
+    });
+  }
+
+  /** Applies column renames to foreign keys, on both sides if a key is self-referencing. */
+  followNames(database: string): void {
+    const follow = (name: string): string => this.findOriginal(name)?.name ?? name;
+    this.foreignKeys = this.foreignKeys.map((key) => {
+      const isSelf = key.referencedTable === this.before.name && key.referencedDatabase === database;
+      const referencedColumns = isSelf ? key.referencedColumns.map(follow) : key.referencedColumns;
+      return { ...key, columns: key.columns.map(follow), referencedColumns };
+    });
+  }
+
+  /** Returns an existing index that can serve a new foreign key. */
+  servingIndex({ parts }: IndexRequest): DraftIndex | undefined {
+    const ids = parts.map((part) => (part.kind === 'column' ? this.find(part.name.name)?.id : undefined));
+    return this.indexes.find((index) => beginsWith(index, ids));
+  }
+
+  /** Drops implicit foreign key indexes that are a prefix of another index. */
+  dropRedundantIndexes(): void {
+    this.indexes = this.indexes.filter((index) => {
+      const ids = index.parts.map((part) => part.columnId);
+      const isNeeded = !this.indexes.some((other) => other !== index && beginsWith(other, ids));
+      return index.info.implied !== true || isNeeded;
+    });
+  }
+
+  addIndex(info: IndexInfo): void {
+    this.indexes.push({ info, parts: partsById(info, this.numbered()) });
+    this.nextIndexId = Math.max(this.nextIndexId, info.id + 1);
+  }
+
+  /** Returns the new table definition, with final ids and offsets. */
+  finish(context: DdlContext): TableInfo {
+    const columns = this.numbered();
+    const offsets = new Map(columns.map((column) => [column.id as number, column.offset]));
+    const indexes = this.indexes.map(
+      ({ info, parts }): IndexInfo => ({
+        ...info,
+        columns: parts.map(({ columnId, prefixLength, descending }) => ({
+          columnOffset: offsets.get(columnId) ?? -1,
+          prefixLength,
+          descending,
+        })),
+      }),
+    );
+    return {
+      ...this.table,
+      columns,
+      indexes: sortIndexes(context, indexes, columns, this.madeNotNull),
+      foreignKeys: this.foreignKeys,
+      checks: this.checks,
+      ...handleKind(columns, indexes),
+      nextColumnId: this.nextColumnId,
+      nextIndexId: this.nextIndexId,
+    };
+  }
+
+  takeIndexId(): IndexId {
+    return this.nextIndexId++ as IndexId;
+  }
+}
+
+function findColumn(columns: readonly ColumnInfo[], name: string): ColumnInfo | undefined {
+  const wanted = name.toLowerCase();
+  return columns.find((column) => column.name.toLowerCase() === wanted && column.isIndexExpression !== true);
+}
+
+/** Returns whether the index starts like an implicit index on these columns. */
+function beginsWith({ info, parts }: DraftIndex, columnIds: readonly (number | undefined)[]): boolean {
+  if (!isOrderedIndex(info)) return false;
+  return columnIds.every((id, i) => {
+    const part = parts[i];
+    return part !== undefined && part.columnId === id && matchesImplicitPart(part.prefixLength >= 0, part);
+  });
+}
+
+function partsById(info: IndexInfo, columns: readonly ColumnInfo[]): DraftPart[] {
+  return info.columns.map(({ columnOffset, prefixLength, descending }) => ({
+    columnId: columns.find((column) => column.offset === columnOffset)?.id ?? -1,
+    prefixLength,
+    descending,
+  }));
+}
+
+/** Removes the prefix length if the column is no longer a string, or if the prefix covers all of it. */
+function withFittingPrefix(part: DraftPart, column: ColumnInfo): DraftPart {
+  const { type } = column;
+  const isString = type.class === 'string' || type.class === 'bytes';
+  const fits = part.prefixLength < 0 || isLongString(column) || (isString && part.prefixLength < type.length);
+  return fits ? part : { ...part, prefixLength: -1 };
+}

@@ -1,0 +1,377 @@
+/** CREATE, DROP, RENAME and TRUNCATE TABLE, and DROP VIEW. */
+
+import type { Key, TableId } from '../../../base/index.ts';
+import {
+  defaultCollation,
+  type ForeignKeyInfo,
+  findCollation,
+  identityOf,
+  sqlErrors,
+  type TableInfo,
+} from '../../../engine/index.ts';
+import type * as ddl from '../../../parser/index.ts';
+import { writeBinlogNote } from '../../schema/catalog/binlog-records.ts';
+import type { SchemaEdit } from '../../schema/catalog/catalog.ts';
+import { encodeCounter } from '../../schema/catalog/id-allocator.ts';
+import { refuseMerged } from '../../schema/catalog/merged-tables.ts';
+import { autoIncrementKey, rowIdKey, tableKey } from '../../schema/catalog/meta-keys.ts';
+import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
+import { withNewRanges } from '../../schema/partition/new-ranges.ts';
+import { countFromEmpty } from '../../schema/table/table-scan.ts';
+import type { WrittenRow } from '../dml/written-rows.ts';
+import { logCreatedTable } from './compatibility/logged-table.ts';
+import { checkedForReplicas } from './compatibility/table-checks.ts';
+import { ConstraintNames, renamedConstraints } from './constraint-names.ts';
+import { changeSchema, type DdlContext, databaseFor, nowSeconds, type QualifiedName, qualify } from './ddl-context.ts';
+import { warnOfDuplicateIndexes } from './index-definition.ts';
+import { buildPartitioning, knownPartitioning } from './partition-definition.ts';
+import { checkMayHavePartitions } from './partition-rules.ts';
+import { newOptionsPlaced } from './placement-options.ts';
+import { dropTriggersOf } from './program-statements.ts';
+import { recycleTable } from './recovery/recycle.ts';
+import { checkConstraintNames, checkReferences, checkWaitingReferences, foreignKeyChecks } from './reference-check.ts';
+import { withSharding } from './sharding.ts';
+import { buildTable, checkRequiredKey, checkTableName } from './table-definition.ts';
+import { withInheritedTtl, withTtlOptions } from './ttl-options.ts';
+
+type Complete = (table: TableInfo) => TableInfo;
+
+/** `complete` adds attributes that the syntax cannot express. */
+export async function createTable(
+  context: DdlContext,
+  node: ddl.CreateTable,
+  complete: Complete = (table) => table,
+): Promise<TableInfo | undefined> {
+  const { database } = qualify(context, node.table);
+  const partitioning = node.partitioning && (await knownPartitioning(context, node.partitioning));
+  const created = await changeSchema(context, (schema) => {
+    const table = newTable(context, schema, { ...node, partitioning }, complete);
+    if (table !== undefined) putNewTable(schema, database, table);
+    return table;
+  });
+  if (created === undefined) return undefined;
+  warnOfDuplicateIndexes(context, database, created);
+  await countFromEmpty(context.catalog.storage, created);
+  return created;
+}
+
+/** Builds the new table. Returns undefined if it exists and IF NOT EXISTS was given. */
+function newTable(
+  context: DdlContext,
+  schema: SchemaEdit,
+  node: ddl.CreateTable,
+  complete: Complete,
+): TableInfo | undefined {
+  const { database, name } = qualify(context, node.table);
+  const { info } = databaseFor(schema, context, database);
+  if (isTaken(context, schema, node)) return undefined;
+  const collation = findCollation(info.collation) ?? defaultCollation;
+  const place = { id: schema.allocateId(), databaseId: info.id, database, name, collation };
+  const sharded = withSharding(context, complete(buildTable(context, node, place)), node.options);
+  const defined = withTtlOptions(context, sharded, node.options);
+  const options = newOptionsPlaced(context, defined.options, node.options, info, isTemporaryTable(defined));
+  const built = withPartitions(context, schema, node.partitioning, { ...defined, options });
+  const table = checkedForReplicas(context, database, checkReferences(context, schema, database, built));
+  if (isTemporaryTable(table) && table.indexes.some(({ kind }) => kind === 'fulltext'))
+    throw sqlErrors.fulltextTempTable();
+  checkWaitingReferences(schema, database, table);
+  logCreatedTable(context, database, table);
+  return table;
+}
+
+function withPartitions(
+  context: DdlContext,
+  schema: SchemaEdit,
+  node: ddl.Partitioning | undefined,
+  table: TableInfo,
+): TableInfo {
+  if (node === undefined) return table;
+  checkMayHavePartitions(table);
+  return { ...table, partitioning: buildPartitioning(context, node, table, () => schema.allocateId()) };
+}
+
+function isTaken(context: DdlContext, schema: SchemaEdit, node: ddl.CreateTable): boolean {
+  const { database, name } = qualify(context, node.table);
+  const found = schema.table(database, name);
+  if (found === undefined) return false;
+  const error = sqlErrors.tableExists(name);
+  if (!node.ifNotExists) throw error;
+  context.statement.warn({ level: 'Note', errno: error.errno, message: error.message });
+  logCreatedTable(context, database, found);
+  return true;
+}
+
+/** Stores a new table and starts its allocators. */
+function putNewTable(schema: SchemaEdit, database: string, table: TableInfo): void {
+  const found = schema.snapshot.database(database);
+  if (found === undefined) throw sqlErrors.badDb(database);
+  schema.putTable(found.info, table);
+  startIds(schema, table);
+}
+
+function startIds({ transaction }: SchemaEdit, table: TableInfo): void {
+  if (table.autoIncrementStart <= 1) return;
+  transaction.put(autoIncrementKey(table.databaseId, table.id), encodeCounter(BigInt(table.autoIncrementStart - 1)));
+}
+
+export interface FilledWith<T> {
+  readonly answer: T;
+  /** The rows for the binlog. If this is empty, the binlog reads them from the table. */
+  readonly rows: readonly WrittenRow[];
+}
+
+/**
+ * Creates a table atomically with its rows, which `fill` writes before the table is published. Returns the result of
+ * `fill`, or undefined if the table exists and IF NOT EXISTS was given.
+ */
+export async function createFilledTable<T>(
+  context: DdlContext,
+  node: ddl.CreateTable,
+  complete: Complete,
+  fill: (table: TableInfo) => Promise<FilledWith<T>>,
+): Promise<T | undefined> {
+  const { catalog, statement } = context;
+  const { database } = qualify(context, node.table);
+  const table = await catalog.change((schema) => {
+    const made = newTable(context, schema, node, complete);
+    if (made === undefined) return undefined;
+    schema.reserveId();
+    startIds(schema, made);
+    return { ...made, filledFrom: NOTHING };
+  });
+  if (table === undefined) return undefined;
+  return catalog.hiddenTables.fill(table, async (publish) => {
+    const filled = await fill(table);
+    const isPublic = await changeSchema(context, async (schema) => {
+      const { info } = databaseFor(schema, context, database);
+      // The database was dropped and recreated, or the name taken, while the table was being filled.
+      if (info.id !== table.databaseId) throw sqlErrors.badDb(database);
+      if (isTaken(context, schema, node)) return false;
+      checkWaitingReferences(schema, database, table);
+      await publish(schema.transaction);
+      schema.putTable(info, table);
+      const notes = statement.changeNotes?.statement;
+      const { transaction } = schema;
+      if (notes !== undefined) writeBinlogNote(transaction, transaction.beginStatement(), notes);
+      for (const { order, key, value } of filled.rows)
+        writeBinlogNote(transaction, order, { kind: 'image', key, value });
+      return true;
+    });
+    if (isPublic) warnOfDuplicateIndexes(context, database, table);
+    return isPublic ? filled.answer : undefined;
+  });
+}
+
+/** The value of `filledFrom` for a table that replaces none. */
+const NOTHING = 0 as TableId;
+
+export async function createTableLike(context: DdlContext, node: ddl.CreateTableLike): Promise<void> {
+  const { database, name } = qualify(context, node.table);
+  const source = qualify(context, node.like);
+  await changeSchema(context, (schema) => {
+    const { info, tables } = databaseFor(schema, context, database);
+    if (tables.has(name)) {
+      const error = sqlErrors.tableExists(name);
+      if (!node.ifNotExists) throw error;
+      context.statement.warn({ level: 'Note', errno: error.errno, message: error.message });
+      return;
+    }
+    checkTableName(name);
+    const like = context.environment.catalog.table(source.database, source.name);
+    if (like === undefined) throw sqlErrors.noSuchTable(source.database, source.name);
+    if (like.view !== undefined) throw sqlErrors.wrongObject(source.database, source.name, 'BASE TABLE');
+    refuseMerged(like);
+    checkRequiredKey(context, like);
+    const names = ConstraintNames.forChecks(name, []);
+    const table: TableInfo = {
+      ...withNewRanges(like, schema.allocateId(), () => schema.allocateId()),
+      identity: undefined,
+      filledFrom: undefined,
+      databaseId: info.id,
+      name,
+      job: undefined,
+      notesId: undefined,
+      indexes: like.indexes.filter(({ state }) => state === 'public').map(({ implied: _, ...index }) => index),
+      foreignKeys: [],
+      autoIncrementStart: 0,
+      createTime: nowSeconds(context),
+      checks: like.checks.map((check) => ({ ...check, name: names.next() })),
+    };
+    checkWaitingReferences(schema, database, table);
+    putNewTable(schema, database, withInheritedTtl(context, table));
+  });
+}
+
+/* ------------------------------------------------------------------ DROP */
+
+/** Without `isRecoverable`, the tables bypass the recycle bin. */
+export async function dropTables(
+  context: DdlContext,
+  node: ddl.DropTable | ddl.DropView,
+  { isRecoverable = true } = {},
+): Promise<void> {
+  const isView = node.kind === 'drop-view';
+  const names = (isView ? node.views : node.tables).map((table) => qualify(context, table));
+  const twice = names.find(({ database, name }, i) =>
+    names.slice(0, i).some((other) => other.database === database && other.name === name),
+  );
+  if (twice !== undefined && !node.ifExists) throw sqlErrors.nonUniqTable(twice.name);
+  const dropped = await changeSchema(context, async (schema) => {
+    const found: TableInfo[] = [];
+    const missing: string[] = [];
+    for (const { database, name } of names) {
+      const table = schema.table(database, name);
+      if (table === undefined || (table.view !== undefined) !== isView) {
+        if (table !== undefined && isView) throw sqlErrors.wrongObject(database, name, 'VIEW');
+        if (!schema.snapshot.hasDatabase(database) && !node.ifExists) throw sqlErrors.badDb(database);
+        // A built-in view cannot be dropped, so this throws an access error.
+        if (table === undefined && schema.snapshot.table(database, name) !== undefined) {
+          databaseFor(schema, context, database);
+        }
+        missing.push(`${database}.${name}`);
+      } else {
+        found.push(table);
+      }
+    }
+    if (missing.length > 0 && !node.ifExists) throw sqlErrors.badTable(missing.join(','));
+    for (const name of missing) {
+      const { errno, message } = sqlErrors.badTable(name);
+      context.statement.warn({ level: 'Note', errno, message });
+    }
+    for (const table of found) dropOne(context, schema, table, found);
+    for (const table of new Set(isView ? [] : found)) {
+      const database = schema.snapshot.databaseOf(table)?.info.name ?? '';
+      if (isRecoverable) await recycleTable(context.catalog, schema, table, { database, statement: 'DROP TABLE' });
+      else schema.discardTable(table);
+    }
+    return found;
+  });
+  for (const table of dropped) if (table.view === undefined) forgetAllocators(context, table);
+}
+
+function dropOne(context: DdlContext, schema: SchemaEdit, table: TableInfo, together: readonly TableInfo[]): void {
+  const database = schema.snapshot.databaseOf(table);
+  if (database === undefined) return;
+  if (foreignKeyChecks(context)) {
+    const users = schema.snapshot.referencing(database.info.name, table.name);
+    const user = users.find((candidate) => !together.some((other) => other.id === candidate.table.id));
+    if (user !== undefined) throw sqlErrors.fkCannotDropParent(table.name, user.foreignKey.name, user.table.name);
+  }
+  schema.dropTable(database.info, table);
+  dropTriggersOf(schema, table);
+  for (const key of allocatorKeys(table)) schema.transaction.delete(key);
+}
+
+export function allocatorKeys(table: TableInfo): Key[] {
+  return [rowIdKey(table.databaseId, table.id), autoIncrementKey(table.databaseId, table.id)];
+}
+
+export function forgetAllocators(context: DdlContext, table: TableInfo): void {
+  for (const key of allocatorKeys(table)) context.catalog.ids.forget(key);
+}
+
+/* ------------------------------------------------------------------ RENAME and TRUNCATE */
+
+/** Throws if the rename would fail. ALTER TABLE calls it before it changes anything else. */
+export function checkNewName(context: DdlContext, table: TableInfo, to: QualifiedName): void {
+  const snapshot = context.catalog.snapshot();
+  if (snapshot.table(to.database, to.name) !== undefined) throw sqlErrors.tableExists(to.name);
+  const { info } = databaseFor({ snapshot }, context, to.database);
+  checkTableName(to.name);
+  if (info.id !== table.databaseId && snapshot.triggersOf(table).length > 0) throw sqlErrors.trgInWrongSchema();
+}
+
+export async function renameTables(
+  context: DdlContext,
+  pairs: readonly { readonly from: QualifiedName; readonly to: QualifiedName }[],
+): Promise<void> {
+  await changeSchema(context, async (schema) => {
+    for (const { from, to } of pairs) {
+      if (schema.table(to.database, to.name) !== undefined) throw sqlErrors.tableExists(to.name);
+      const table = schema.table(from.database, from.name);
+      if (table === undefined) throw sqlErrors.noSuchTable(from.database, from.name);
+      const target = databaseFor(schema, context, to.database);
+      checkTableName(to.name);
+      const source = databaseFor(schema, context, from.database);
+      if (table.view !== undefined && source.info.id !== target.info.id) {
+        throw sqlErrors.forbidSchemaChange(from.database, to.database);
+      }
+      if (source.info.id !== target.info.id && schema.snapshot.triggersOf(table).length > 0) {
+        throw sqlErrors.trgInWrongSchema();
+      }
+      schema.dropTable(source.info, table);
+      const constraints = renamedConstraints(table, from.name, to.name);
+      const renamed = { ...table, ...constraints, name: to.name, databaseId: target.info.id };
+      checkConstraintNames(schema, to.database, renamed, table);
+      checkWaitingReferences(schema, to.database, renamed);
+      schema.putTable(target.info, renamed);
+      renameReferences(schema, from, to);
+      if (source.info.id !== target.info.id) await moveAllocators(context, schema, table, target.info.id);
+    }
+  });
+}
+
+/** Updates the foreign keys that reference a renamed table. */
+function renameReferences(
+  schema: SchemaEdit,
+  from: { readonly database: string; readonly name: string },
+  to: { readonly database: string; readonly name: string },
+): void {
+  const isMoved = (key: ForeignKeyInfo): boolean =>
+    key.referencedTable === from.name && key.referencedDatabase === from.database;
+  // One statement can rotate names, so this uses the definitions as edited so far.
+  for (const { info, tables } of schema.databases().values()) {
+    for (const table of [...tables.values()].filter(({ foreignKeys }) => foreignKeys.some(isMoved))) {
+      const foreignKeys = table.foreignKeys.map((key) =>
+        isMoved(key) ? { ...key, referencedTable: to.name, referencedDatabase: to.database } : key,
+      );
+      schema.putTable(info, { ...table, foreignKeys });
+    }
+  }
+}
+
+async function moveAllocators(
+  context: DdlContext,
+  schema: SchemaEdit,
+  table: TableInfo,
+  databaseId: number,
+): Promise<void> {
+  forgetAllocators(context, table);
+  const pairs = [
+    [rowIdKey(table.databaseId, table.id), rowIdKey(databaseId, table.id)],
+    [autoIncrementKey(table.databaseId, table.id), autoIncrementKey(databaseId, table.id)],
+  ] as const;
+  for (const [from, to] of pairs) {
+    const value = await schema.transaction.get(from);
+    if (value === undefined) continue;
+    schema.transaction.put(to, value);
+    schema.transaction.delete(from);
+  }
+}
+
+/** Truncates a table by giving it a new key range. The old range is deleted later. */
+export async function truncateTable(context: DdlContext, node: ddl.TruncateTable): Promise<void> {
+  const { database, name } = qualify(context, node.table);
+  const [old, emptied] = await changeSchema(context, async (schema) => {
+    const { info } = databaseFor(schema, context, database);
+    const table = schema.table(database, name);
+    if (table === undefined || table.view !== undefined) throw sqlErrors.noSuchTable(database, name);
+    refuseMerged(table);
+    const users = schema.snapshot.referencing(database, name).filter((user) => user.table.id !== table.id);
+    const [user] = users;
+    if (user !== undefined && foreignKeyChecks(context)) {
+      throw sqlErrors.truncateIllegalFk(
+        `\`${user.database}\`.\`${user.table.name}\`, CONSTRAINT \`${user.foreignKey.name}\``,
+      );
+    }
+    const id = schema.allocateId() as TableId;
+    const empty = withNewRanges(table, id, () => schema.allocateId());
+    schema.putTable(info, { ...empty, identity: identityOf(table), autoIncrementStart: 0 });
+    schema.transaction.delete(tableKey(table.databaseId, table.id));
+    for (const key of allocatorKeys(table)) schema.transaction.delete(key);
+    await recycleTable(context.catalog, schema, table, { database, statement: 'TRUNCATE TABLE' });
+    return [table, empty] as const;
+  });
+  forgetAllocators(context, old);
+  await countFromEmpty(context.catalog.storage, emptied);
+}

@@ -1,0 +1,71 @@
+/**
+ * The stored column metadata of views. The view's SELECT determines the columns, and their types follow the underlying
+ * tables.
+ */
+
+import { type ColumnInfo, plainColumn, SqlError, type TableInfo } from '../../../engine/index.ts';
+import { parse } from '../../../parser/index.ts';
+import { settingsOf } from '../../planning/binder/bind-view.ts';
+import type { OutputColumn } from '../../planning/binder/block.ts';
+import { prepareQuery } from '../../planning/binder/prepare-query.ts';
+import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
+import { changeSchema, type DdlContext, type QualifiedName } from './ddl-context.ts';
+import { storedType, withSource } from './query-column.ts';
+import { readsTable } from './view-references.ts';
+
+export function viewColumns(
+  catalog: CatalogSnapshot,
+  output: readonly OutputColumn[],
+  names: readonly string[],
+): ColumnInfo[] {
+  return output.map((item, offset) =>
+    withSource({ catalog }, plainColumn(offset, names[offset] ?? item.name, storedType(item)), item),
+  );
+}
+
+/** Recomputes the columns of the views that depend on `changed`. An invalid view keeps its old columns. */
+export async function refreshViews(context: DdlContext, changed: readonly QualifiedName[]): Promise<void> {
+  const catalog = context.catalog.snapshot();
+  const refreshed = new Map<number, readonly ColumnInfo[]>();
+  for (const [database, { tables }] of catalog.databases) {
+    for (const view of tables.values()) {
+      if (view.view === undefined || !readsTable(view, database, changed, (...place) => catalog.table(...place)))
+        continue;
+      const columns = columnsNow(context, catalog, database, view);
+      if (columns !== undefined) refreshed.set(view.id, columns);
+    }
+  }
+  if (refreshed.size === 0) return;
+  await changeSchema(context, (schema) => {
+    for (const { info, tables } of schema.snapshot.databases.values()) {
+      for (const view of tables.values()) {
+        const columns = refreshed.get(view.id);
+        if (columns?.length === view.columns.length) schema.putTable(info, { ...view, columns });
+      }
+    }
+  });
+}
+
+function columnsNow(
+  context: DdlContext,
+  catalog: CatalogSnapshot,
+  database: string,
+  table: TableInfo,
+): readonly ColumnInfo[] | undefined {
+  const statement = parse(table.view?.select ?? '', {});
+  if (statement.kind !== 'query') return undefined;
+  const environment = {
+    ...context.environment,
+    ...settingsOf(table, database),
+    catalog,
+    needs: [],
+    parameterTypes: [],
+  };
+  try {
+    const names = table.columns.map(({ name }) => name);
+    return viewColumns(catalog, prepareQuery(statement, environment).output, names);
+  } catch (error) {
+    if (error instanceof SqlError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,97 @@
+/** Finds the tables and columns that a view references, and checks that they still exist. */
+
+import type { TableInfo } from '../../../engine/index.ts';
+import { parse } from '../../../parser/index.ts';
+import { viewDatabase } from '../../planning/binder/bind-view.ts';
+import type { QualifiedName } from './ddl-context.ts';
+
+/** The maximum nesting depth of views. A deeper view counts as invalid. */
+const MAX_DEPTH = 64;
+
+interface References {
+  /** The tables in FROM clauses. Unqualified names may also be CTEs. */
+  readonly tables: readonly { readonly schema: string | undefined; readonly name: string }[];
+  /** The fully qualified column references. */
+  readonly columns: readonly { readonly schema: string; readonly table: string; readonly name: string }[];
+  readonly ctes: ReadonlySet<string>;
+}
+
+const referencesOf = new WeakMap<TableInfo, References>();
+
+function referencesIn(view: TableInfo): References {
+  let references = referencesOf.get(view);
+  if (references === undefined) {
+    references = collectReferences(view.view?.select ?? '');
+    referencesOf.set(view, references);
+  }
+  return references;
+}
+
+/** Returns the distinct tables and views that the view references. */
+export function tablesOf(view: TableInfo, database: string): readonly QualifiedName[] {
+  const { tables, ctes } = referencesIn(view);
+  const home = viewDatabase(view, database);
+  const named = new Map<string, QualifiedName>();
+  for (const { schema, name } of tables) {
+    if (schema === undefined && ctes.has(name.toLowerCase())) continue;
+    named.set(JSON.stringify([schema ?? home, name]), { database: schema ?? home, name });
+  }
+  return [...named.values()];
+}
+
+type FindTable = (database: string, name: string) => TableInfo | undefined;
+
+/** Returns whether the view reads one of `tables`, directly or through other views. */
+export function readsTable(
+  view: TableInfo,
+  database: string,
+  tables: readonly QualifiedName[],
+  find: FindTable,
+  depth = 0,
+): boolean {
+  return tablesOf(view, database).some((named) => {
+    if (tables.some((other) => other.database === named.database && other.name === named.name)) return true;
+    const found = find(named.database, named.name);
+    return found?.view !== undefined && depth < MAX_DEPTH && readsTable(found, named.database, tables, find, depth + 1);
+  });
+}
+
+/** `table` looks up stored tables, views and virtual tables. */
+export function isViewValid(view: TableInfo, database: string, table: FindTable, depth = 0): boolean {
+  const hasTables = tablesOf(view, database).every((named) => {
+    const found = table(named.database, named.name);
+    if (found?.view === undefined) return found !== undefined;
+    return depth < MAX_DEPTH && isViewValid(found, named.database, table, depth + 1);
+  });
+  return (
+    hasTables &&
+    referencesIn(view).columns.every((column) => {
+      const found = table(column.schema, column.table);
+      return found?.columns.some(({ name }) => name.toLowerCase() === column.name.toLowerCase()) === true;
+    })
+  );
+}
+
+function collectReferences(select: string): References {
+  const tables: { schema: string | undefined; name: string }[] = [];
+  const columns: { schema: string; table: string; name: string }[] = [];
+  const ctes = new Set<string>();
+  const visit = (value: unknown): void => {
+    if (value === null || typeof value !== 'object' || value instanceof Uint8Array) return;
+    const node = value as Partial<Record<string, unknown>>;
+    const name = (part: unknown): string | undefined => (part as { readonly name: string } | undefined)?.name;
+    if (node['kind'] === 'table') {
+      const named = node['table'] as { readonly schema: unknown; readonly name: unknown };
+      tables.push({ schema: name(named.schema), name: name(named.name) ?? '' });
+    } else if (node['kind'] === 'column') {
+      const [schema, table] = [name(node['schema']), name(node['table'])];
+      if (schema !== undefined && table !== undefined) columns.push({ schema, table, name: name(node['name']) ?? '' });
+    } else if ('recursive' in node && Array.isArray(node['tables'])) {
+      for (const table of node['tables'] as { readonly name: unknown }[])
+        ctes.add((name(table.name) ?? '').toLowerCase());
+    }
+    for (const item of Object.values(value)) visit(item);
+  };
+  visit(parse(select, {}));
+  return { tables, columns, ctes };
+}

@@ -1,0 +1,314 @@
+/**
+ * Prints a view's SELECT in MySQL's stored form, with `*` expanded and every column fully qualified. A new column or a
+ * different current database then cannot change the view's meaning.
+ */
+
+import { type ColumnInfo, sqlErrors } from '../../../engine/index.ts';
+import type {
+  ColumnReference,
+  Expression,
+  OrderItem,
+  QueryBody,
+  QueryExpression,
+  Select,
+  SelectItem,
+  TableReference,
+} from '../../../parser/index.ts';
+import { groupByText, isSameUnion, quoteIdentifier } from '../../../parser/index.ts';
+import { containsNode } from '../../planning/binder/ast-walk.ts';
+import type { PlanEnvironment } from '../../planning/binder/bind-context.ts';
+import { ExpressionText } from '../../planning/binder/expression-text.ts';
+import { type FromText, fromText, type NamedColumn } from './from-text.ts';
+
+export interface ViewTables {
+  readonly currentDatabase: string;
+  readonly viewDatabase: string;
+  /** Whether tables in the view's own database are printed unqualified. */
+  readonly isShort?: boolean;
+  /** Returns undefined if the table does not exist. */
+  columns(database: string, table: string): readonly ColumnInfo[] | undefined;
+}
+
+interface Scope {
+  readonly from: FromText | undefined;
+  readonly outer: Scope | undefined;
+  /** Columns of common table expressions, by lower-case name. */
+  readonly ctes: ReadonlyMap<string, readonly string[]>;
+  /** Select items by lower-case alias, for the clauses that may reference them. */
+  readonly items: ReadonlyMap<string, string>;
+}
+
+interface PrintedQuery {
+  readonly text: string;
+  readonly columns: readonly string[];
+}
+
+const NO_ITEMS: ReadonlyMap<string, string> = new Map();
+
+export function viewText(query: QueryExpression, tables: ViewTables): string {
+  return new ViewPrinter(tables).query(query, undefined, true).text;
+}
+
+export function viewTables({ catalog, currentDatabase }: PlanEnvironment, database: string): ViewTables {
+  return {
+    currentDatabase: currentDatabase ?? database,
+    viewDatabase: database,
+    columns: (schema, name) =>
+      (catalog.table(schema, name) ?? catalog.virtualTable(schema, name)?.info)?.columns.filter(
+        ({ state }) => state === 'public',
+      ),
+  };
+}
+
+/** Returns a query as EXPLAIN shows it in its note, or undefined if it has parts that no view can have. */
+export function explainedText(query: QueryExpression, environment: PlanEnvironment): string | undefined {
+  if (query.into !== undefined || containsNode(query, ({ kind }) => VARIABLES.has(String(kind)))) return undefined;
+  return `/* select#1 */ ${viewText(query, viewTables(environment, environment.currentDatabase ?? ''))}`;
+}
+
+class ViewPrinter {
+  readonly #tables: ViewTables;
+
+  constructor(tables: ViewTables) {
+    this.#tables = tables;
+  }
+
+  /** `named` says whether select items are printed with aliases. Subqueries in expressions have none. */
+  query(query: QueryExpression, outer: Scope | undefined, named: boolean): PrintedQuery {
+    const ctes = new Map(outer?.ctes ?? []);
+    const scope: Scope = { from: undefined, outer, ctes, items: NO_ITEMS };
+    const tables = (query.with?.tables ?? []).map((table) => {
+      const names = table.columns.map(({ name }) => name);
+      if (query.with?.recursive === true && names.length > 0) ctes.set(table.name.name.toLowerCase(), names);
+      if (query.with?.recursive === true && names.length === 0) {
+        ctes.set(table.name.name.toLowerCase(), this.#seedNames(table.query, scope));
+      }
+      const printed = this.query(table.query, scope, true);
+      ctes.set(table.name.name.toLowerCase(), names.length > 0 ? names : printed.columns);
+      return `${quoteIdentifier(table.name.name)}${columnList(names)} as (${printed.text})`;
+    });
+    const recursive = query.with?.recursive === true ? 'recursive ' : '';
+    const head = tables.length === 0 ? '' : `with ${recursive}${tables.join(', ')} `;
+    const body = this.#body(query.body, scope, named, query.orderBy);
+    const limit = query.limit;
+    const offset = limit?.offset === undefined ? '' : `${this.#expressions(scope).print(limit.offset)},`;
+    const tail = limit === undefined ? '' : ` limit ${offset}${this.#expressions(scope).print(limit.count)}`;
+    return { text: `${head}${body.text}${tail}`, columns: body.columns };
+  }
+
+  /** Returns the columns of a recursive CTE that has no column list, which are those of its first branch. */
+  #seedNames(query: QueryExpression, scope: Scope): readonly string[] {
+    let body = query.body;
+    while (body.kind === 'set-operation') body = body.left;
+    return this.#body(body, scope, true, []).columns;
+  }
+
+  #body(body: QueryBody, scope: Scope, named: boolean, orderBy: readonly OrderItem[]): PrintedQuery {
+    switch (body.kind) {
+      case 'select':
+        return this.#select(body, scope, named, orderBy);
+      case 'table-query': {
+        const { table, start, end } = body;
+        const reference = {
+          kind: 'table',
+          table,
+          alias: undefined,
+          partitions: [],
+          indexHints: [],
+          start,
+          end,
+        } as const;
+        const from = this.#from([{ ...reference, asOf: undefined, sample: undefined }], scope);
+        const star = from?.star ?? [];
+        const items = star.map((column) => itemText(column.text, column.name, named)).join(',');
+        const columns = star.map(({ name }) => name);
+        return { text: `select ${items} from ${from?.text ?? ''}${this.#order(orderBy, scope, columns)}`, columns };
+      }
+      case 'values': {
+        const expressions = this.#expressions(scope);
+        const rows = body.rows.map((row) => `row(${expressions.list(row)})`).join(',');
+        const columns = (body.rows[0] ?? []).map((_, i) => `column_${i}`);
+        return { text: `values ${rows}${this.#order(orderBy, scope, columns)}`, columns };
+      }
+      case 'query': {
+        const inner = this.query(body, scope, named);
+        return { text: `(${inner.text})${this.#order(orderBy, scope, inner.columns)}`, columns: inner.columns };
+      }
+      case 'set-operation': {
+        const { operator, left: first } = body;
+        // Set operations are left-associative, except that INTERSECT binds tighter.
+        const isChain = first.kind === 'set-operation' && (operator !== 'intersect' || first.operator === 'intersect');
+        const left = isChain ? this.#body(first, scope, named, []) : this.#operand(first, scope, named);
+        const isGroup = isSameUnion(body.right, body);
+        const right = isGroup ? this.#body(body.right, scope, named, []) : this.#operand(body.right, scope, named);
+        const text = `${left.text} ${body.operator}${body.all ? ' all' : ''} ${right.text}`;
+        return { text: `${text}${this.#order(orderBy, scope, left.columns)}`, columns: left.columns };
+      }
+    }
+  }
+
+  #operand(body: QueryBody, scope: Scope, named: boolean): PrintedQuery {
+    const printed = this.#body(body, scope, named, []);
+    return body.kind === 'set-operation' ? { ...printed, text: `(${printed.text})` } : printed;
+  }
+
+  #select(select: Select, scope: Scope, named: boolean, orderBy: readonly OrderItem[]): PrintedQuery {
+    const from = this.#from(select.from, scope);
+    const own: Scope = { ...scope, from };
+    const expressions = this.#expressions(own);
+    const items = select.items.flatMap((item) => this.#items(item, own));
+    const parts = [`select ${select.distinct ? 'distinct ' : ''}${select.straightJoin ? 'straight_join ' : ''}`];
+    parts.push(items.map(({ text, name }) => itemText(text, name, named)).join(','));
+    if (from !== undefined) parts.push(` from ${from.text}`);
+    if (select.where !== undefined) parts.push(` where ${expressions.condition(select.where)}`);
+    const byName = new Map(
+      items.map(({ name, text, isColumn }) => [name.toLowerCase(), isColumn ? text : quoteIdentifier(name)]),
+    );
+    const late = this.#expressions({ ...own, items: byName });
+    const item = ({ expression }: OrderItem, first: 'alias' | 'column'): string => {
+      const place = expression.kind === 'integer' ? items[Number(expression.value) - 1] : undefined;
+      if (place !== undefined) return byName.get(place.name.toLowerCase()) ?? place.text;
+      const isName = expression.kind === 'column' && expression.table === undefined;
+      const alias = isName && first === 'alias' ? byName.get(expression.name.name.toLowerCase()) : undefined;
+      return alias ?? late.print(expression);
+    };
+    if (select.groupBy !== undefined)
+      parts.push(` group by ${groupByText(select.groupBy, (group) => item(group, 'column'), ',')}`);
+    if (select.having !== undefined) parts.push(` having ${late.condition(select.having)}`);
+    if (select.windows.length > 0) {
+      const windows = select.windows.map(
+        ({ name, specification }) =>
+          `${quoteIdentifier(name.name)} AS ${expressions.windowSpecification(specification)} `,
+      );
+      parts.push(` window ${windows.join(', ')}`);
+    }
+    if (select.qualify !== undefined) parts.push(` qualify ${late.condition(select.qualify)}`);
+    if (orderBy.length > 0) {
+      const order = orderBy.map((one) => `${item(one, 'alias')}${one.descending ? ' desc' : ''}`);
+      parts.push(` order by ${order.join(',')}`);
+    }
+    return { text: parts.join(''), columns: items.map(({ name }) => name) };
+  }
+
+  /** Prints an ORDER BY that can reference only output columns, as that of a UNION does. */
+  #order(orderBy: readonly OrderItem[], scope: Scope, columns: readonly string[]): string {
+    if (orderBy.length === 0) return '';
+    const items = new Map(columns.map((name) => [name.toLowerCase(), quoteIdentifier(name)]));
+    const expressions = this.#expressions({ ...scope, items });
+    const order = orderBy.map(
+      ({ expression, descending }) => `${expressions.print(expression)}${descending ? ' desc' : ''}`,
+    );
+    return ` order by ${order.join(',')}`;
+  }
+
+  #items(item: SelectItem, scope: Scope): readonly (NamedColumn & { readonly isColumn: boolean })[] {
+    if (item.kind === 'expression') {
+      const text = this.#expressions(scope).print(item.expression);
+      return [{ name: item.name, text, isColumn: item.expression.kind === 'column' }];
+    }
+    const columns = item.table === undefined ? scope.from?.star : relationOf(scope, item.table.name)?.columns;
+    return (columns ?? []).map((column) => ({ ...column, isColumn: true }));
+  }
+
+  #from(references: readonly TableReference[], scope: Scope): FromText | undefined {
+    return fromText(
+      {
+        table: (schema, name) => {
+          const cte = schema === undefined ? scope.ctes.get(name.toLowerCase()) : undefined;
+          if (cte !== undefined) return { database: undefined, isShown: false, columns: cte };
+          const database = schema ?? this.#tables.currentDatabase;
+          const columns = this.#tables.columns(database, name) ?? [];
+          const isShown = !this.#tables.isShort || database !== this.#tables.viewDatabase;
+          return {
+            database,
+            isShown,
+            columns: columns.filter(({ invisible }) => !invisible).map((column) => column.name),
+          };
+        },
+        derived: (reference, left) => {
+          const outer = reference.lateral ? { ...scope, from: left, outer: scope } : scope.outer;
+          const { text, columns } = this.query(reference.query, outer && { ...outer, ctes: scope.ctes }, true);
+          const names = reference.columns.map(({ name }) => name);
+          const lateral = reference.lateral ? 'lateral ' : '';
+          return {
+            text: `${lateral}(${text}) ${quoteIdentifier(reference.alias.name)}${columnList(names)}`,
+            columns: names.length > 0 ? names : columns,
+          };
+        },
+        condition: (expression, from) => this.#expressions({ ...scope, from }).condition(expression),
+      },
+      references,
+    );
+  }
+
+  #expressions(scope: Scope): ExpressionText {
+    const { currentDatabase, viewDatabase } = this.#tables;
+    return new ExpressionText({
+      column: (node) => this.#column(node, scope),
+      query: (node) => this.query(node, scope, false).text,
+      introducers: false,
+      // Stored functions of the view's own database stay unqualified, because a dump may be restored into another
+      // database.
+      database: currentDatabase === viewDatabase ? undefined : currentDatabase,
+    });
+  }
+
+  #column(node: ColumnReference, scope: Scope): string {
+    const name = node.name.name.toLowerCase();
+    for (let level: Scope | undefined = scope; level !== undefined; level = level.outer) {
+      const found = node.table === undefined ? freeColumn(level, name) : tableColumn(level, node, name);
+      if (found !== undefined) return found;
+    }
+    return [node.schema, node.table, node.name].flatMap((part) => (part ? [quoteIdentifier(part.name)] : [])).join('.');
+  }
+}
+
+function freeColumn({ from, items }: Scope, name: string): string | undefined {
+  const merged = from?.merged.get(name);
+  if (merged !== undefined) return merged.text;
+  for (const { columns } of from?.relations ?? []) {
+    const column = columns.find((candidate) => candidate.name.toLowerCase() === name);
+    if (column !== undefined) return column.text;
+  }
+  return items.get(name);
+}
+
+function tableColumn({ from }: Scope, node: ColumnReference, name: string): string | undefined {
+  const relation = from?.relations.find(
+    ({ alias, database }) =>
+      alias.toLowerCase() === node.table?.name.toLowerCase() &&
+      (node.schema === undefined || node.schema.name === database),
+  );
+  return relation?.columns.find((column) => column.name.toLowerCase() === name)?.text;
+}
+
+function relationOf(scope: Scope, alias: string): FromText['relations'][number] | undefined {
+  return scope.from?.relations.find((relation) => relation.alias.toLowerCase() === alias.toLowerCase());
+}
+
+function itemText(text: string, name: string, named: boolean): string {
+  return named ? `${text} AS ${quoteIdentifier(name)}` : text;
+}
+
+function columnList(names: readonly string[]): string {
+  return names.length === 0 ? '' : ` (${names.map(quoteIdentifier).join(',')})`;
+}
+
+/** Throws 1350 or 1351 for clauses and variables that are not allowed in a view. */
+export function checkViewQuery(query: QueryExpression): void {
+  if (query.into !== undefined) throw sqlErrors.viewSelectClause('INTO');
+  checkNode(query);
+}
+
+const VARIABLES: ReadonlySet<string> = new Set<Expression['kind']>([
+  'user-variable',
+  'system-variable',
+  'variable-assignment',
+  'parameter',
+]);
+
+function checkNode(value: unknown): void {
+  if (value === null || typeof value !== 'object' || value instanceof Uint8Array) return;
+  if ('kind' in value && VARIABLES.has(String(value.kind))) throw sqlErrors.viewSelectVariable();
+  for (const item of Object.values(value)) checkNode(item);
+}

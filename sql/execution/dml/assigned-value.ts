@@ -1,0 +1,131 @@
+/**
+ * Compiles a value that INSERT or UPDATE assigns to a column: its evaluation, and its conversion to the column's type.
+ */
+
+import {
+  type ColumnAssigner,
+  type ColumnInfo,
+  type CompiledExpression,
+  columnAssigner,
+  compileExpression,
+  type Datum,
+  type Expression,
+  type FieldType,
+  type TableInfo,
+} from '../../../engine/index.ts';
+import { isVolatile } from '../../planning/plan/expressions.ts';
+import type { EvaluateForRow } from '../executor/row-subqueries.ts';
+
+export interface AssignedValue {
+  /** Undefined for the column's default. The function returns undefined if the field is missing from a loaded file. */
+  readonly value: ((...args: Parameters<CompiledExpression['evaluateRow']>) => Datum | undefined) | undefined;
+  readonly assign: ColumnAssigner;
+  /** The slot of the subquery that must run before the value is evaluated. */
+  readonly subquery?: number | undefined;
+  /** The value must be evaluated exactly once, so it cannot be predicted. */
+  readonly isVolatile?: boolean | undefined;
+}
+
+/** A column, with its table name for error messages. */
+type AssignedColumn = ColumnInfo & { readonly table: string };
+
+export function assignedColumn(table: TableInfo, offset: number): AssignedColumn {
+  const column = table.columns[offset];
+  if (column === undefined) throw new Error(`table ${table.name} has no column ${offset}`);
+  return { ...column, table: table.name };
+}
+
+/**
+ * Rows of one INSERT mostly have the same types, so assigners are cached in `assigners`. For `refusesNull`, see
+ * `AssignmentOptions`.
+ */
+export function assignedValue(
+  item: Expression | undefined,
+  column: AssignedColumn,
+  assigners: Map<string, ColumnAssigner>,
+  refusesNull: boolean,
+): AssignedValue {
+  if (item === undefined)
+    return { value: undefined, assign: (_context, value) => value, isVolatile: hasExpressionDefault(column) };
+  const isHexLiteral = item.kind === 'constant' && item.isHexLiteral === true;
+  const type = (item.kind === 'constant' ? item.meantAs : undefined) ?? item.type;
+  const key = `${column.offset}/${typeKey(type, isHexLiteral)}`;
+  let assign = assigners.get(key);
+  if (assign === undefined) {
+    assign = columnAssigner(type, column, { isHexLiteral, refusesNull });
+    assigners.set(key, assign);
+  }
+  const subquery = item.kind === 'parameter' && item.isPerRow === true ? item.index : undefined;
+  return { value: compileValue(item), assign, subquery, isVolatile: isVolatile(item) };
+}
+
+/** Calls `assign` for each value in turn, after running the value's subquery, if it has one, on `row`. */
+export async function assignInOrder<T extends AssignedValue>(
+  values: readonly T[],
+  row: readonly Datum[],
+  evaluateSubquery: EvaluateForRow | undefined,
+  assign: (value: T, index: number) => void,
+): Promise<void> {
+  for (const [index, value] of values.entries()) {
+    if (value.subquery !== undefined) await evaluateSubquery?.(value.subquery, row);
+    assign(value, index);
+  }
+}
+
+/** A default in parentheses may call a volatile function. */
+export function hasExpressionDefault(column: ColumnInfo): boolean {
+  return column.default.kind === 'expression' && column.default.text.startsWith('(');
+}
+
+function typeKey(type: FieldType, isHex: boolean): string {
+  return `${type.name}/${type.unsigned}/${type.length}/${type.scale}/${type.collation.name}/${type.collation.stored === undefined}/${isHex}`;
+}
+
+function compileValue(item: Expression): CompiledExpression['evaluateRow'] {
+  if (item.kind !== 'constant') return compileExpression(item).evaluateRow;
+  const { value } = item;
+  return () => value;
+}
+
+/** A compact representation of a constant, because an INSERT may have thousands of them. */
+class AssignedConstant implements AssignedValue {
+  readonly assign: ColumnAssigner;
+  readonly #constant: Datum;
+
+  constructor(constant: Datum, assign: ColumnAssigner) {
+    this.#constant = constant;
+    this.assign = assign;
+  }
+
+  value(): Datum {
+    return this.#constant;
+  }
+}
+
+/** The cache limit. With more distinct types than this, few values share an assigner. */
+const MAX_KNOWN_TYPES = 1024;
+
+/** Compiles the values that many rows assign to one column. */
+export class ColumnValues {
+  readonly #column: AssignedColumn;
+  readonly #refusesNull: boolean;
+  readonly #assigners = new Map<string, ColumnAssigner>();
+  /** Similar literals share one type object, so assigners can be cached by its identity. */
+  readonly #byIdentity = new Map<FieldType, ColumnAssigner>();
+
+  constructor(table: TableInfo, offset: number, refusesNull: boolean) {
+    this.#column = assignedColumn(table, offset);
+    this.#refusesNull = refusesNull;
+  }
+
+  of(item: Expression | undefined): AssignedValue {
+    if (item?.kind === 'constant' && item.isHexLiteral !== true && item.meantAs === undefined) {
+      const known = this.#byIdentity.get(item.type);
+      if (known !== undefined) return new AssignedConstant(item.value, known);
+      const made = assignedValue(item, this.#column, this.#assigners, this.#refusesNull);
+      if (this.#byIdentity.size < MAX_KNOWN_TYPES) this.#byIdentity.set(item.type, made.assign);
+      return made;
+    }
+    return assignedValue(item, this.#column, this.#assigners, this.#refusesNull);
+  }
+}

@@ -1,0 +1,118 @@
+/** The second half of CREATE TABLE … SELECT, which runs an INSERT … SELECT in its own transaction. */
+
+import { runToCompletion } from '../../../base/index.ts';
+import type { TableInfo } from '../../../engine/index.ts';
+import type * as ast from '../../../parser/index.ts';
+import type { CreateTableSelect } from '../../../parser/index.ts';
+import type { Storage } from '../../../tikv-lite/index.ts';
+import type { PlanEnvironment } from '../../planning/binder/bind-context.ts';
+import { bindInsert } from '../../planning/binder/bind-insert.ts';
+import type { Catalog } from '../../schema/catalog/catalog.ts';
+import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
+import { inTransaction } from '../../statement/in-transaction.ts';
+import type { StatementContext } from '../../statement/statement-context.ts';
+import { InsertPlan } from './insert.ts';
+import { type WrittenRow, writtenRows } from './written-rows.ts';
+
+const TRANSACTION_BYTES = 1 << 30;
+
+/** The session's view of storage and schema, which includes its temporary tables. */
+export interface SessionView {
+  readonly storage: Storage;
+  /** The name of the new table in that schema, if it differs from its real name. */
+  readonly targetName?: string;
+  over(schema: CatalogSnapshot): CatalogSnapshot;
+}
+
+interface CopyTarget {
+  readonly database: string;
+  readonly info: TableInfo;
+  /** The table has not been published in the schema yet. */
+  readonly isHidden?: boolean;
+  /** Receives the written rows if the binlog needs them in insertion order. */
+  readonly tell?: ((rows: readonly WrittenRow[]) => void) | undefined;
+}
+
+export async function copyIntoTable(
+  catalog: Catalog,
+  origin: {
+    readonly environment: PlanEnvironment;
+    readonly context: StatementContext;
+    readonly view?: SessionView | undefined;
+  },
+  table: CopyTarget,
+  columns: readonly string[],
+  select: CreateTableSelect,
+): Promise<number> {
+  const { database, info, isHidden = false, tell } = table;
+  const stored = isHidden ? catalog.snapshot().withTable(database, info) : catalog.snapshot();
+  const environment: PlanEnvironment = { ...origin.environment, catalog: origin.view?.over(stored) ?? stored };
+  const insert = insertNode(table, columns, select, origin.view?.targetName);
+  const plan = runToCompletion(InsertPlan.of(runToCompletion(bindInsert(insert, environment)), catalog));
+  // The binlog logs a hidden table's rows when the table is published, so their intermediate versions must be recorded
+  // until then.
+  const notes = isHidden ? { changeNotes: tell && {} } : origin.context;
+  const ts = await catalog.storage.currentTs();
+  const { storage } = origin.view ?? catalog;
+  const transaction = storage.begin(ts, { mode: 'pessimistic', maxMemoryBytes: TRANSACTION_BYTES });
+  try {
+    const outcome = await plan.execute(inTransaction(origin.context, transaction, ts, notes));
+    const rows = tell && writtenRows(transaction, info);
+    if (rows !== undefined) tell?.(rows);
+    await transaction.commit();
+    return outcome.kind === 'ok' ? outcome.result.affectedRows : 0;
+  } catch (error) {
+    await transaction.rollback();
+    throw error;
+  }
+}
+
+/** Like `copyIntoTable`, but within the current statement and transaction. It is used for temporary tables. `name` is the
+ * name of the table in the schema of `origin`. */
+export async function copyWithStatement(
+  catalog: Catalog,
+  origin: { readonly environment: PlanEnvironment; readonly context: StatementContext },
+  table: { readonly database: string; readonly info: TableInfo },
+  columns: readonly string[],
+  select: CreateTableSelect,
+  name: string,
+): Promise<number> {
+  const plan = runToCompletion(
+    InsertPlan.of(runToCompletion(bindInsert(insertNode(table, columns, select, name), origin.environment)), catalog),
+  );
+  origin.context.transaction.acceptSchema();
+  const outcome = await plan.execute(origin.context);
+  return outcome.kind === 'ok' ? outcome.result.affectedRows : 0;
+}
+
+function insertNode(
+  table: { readonly database: string; readonly info: TableInfo },
+  columns: readonly string[],
+  { query, duplicates }: CreateTableSelect,
+  name = table.info.name,
+): ast.Insert {
+  const { start, end } = query;
+  const identifier = (name: string): ast.Identifier => ({ name, quoted: true });
+  return {
+    kind: 'insert',
+    hints: [],
+    replace: duplicates === 'replace',
+    ignore: duplicates === 'ignore',
+    priority: undefined,
+    table: { schema: identifier(table.database), name: identifier(name) },
+    partitions: [],
+    columns: columns.map((name) => ({
+      kind: 'column',
+      schema: undefined,
+      table: undefined,
+      name: identifier(name),
+      start,
+      end,
+    })),
+    source: { kind: 'query', query },
+    rowAlias: undefined,
+    onDuplicateKeyUpdate: [],
+    start,
+    end,
+  };
+}

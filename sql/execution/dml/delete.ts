@@ -1,0 +1,170 @@
+/**
+ * Executes DELETE. It reads and locks the rows, and deletes them with their foreign key cascades and triggers. A
+ * single-table DELETE without cascades or triggers deletes each batch of rows before it reads the next batch.
+ */
+
+import { chain, type ValueOrPromise } from '../../../base/index.ts';
+import { type Batch, type Handle, type SpillableRowBuffer, SqlError } from '../../../engine/index.ts';
+import type { BoundWrite } from '../../planning/binder/bind-write.ts';
+import { rowBinder } from '../../planning/binder/table-expression.ts';
+import { forEachLockingAhead, lockChildren, MIN_ROWS_AHEAD, mayLockAhead } from '../../schema/table/lock-ahead.ts';
+import { RowChangers } from '../../schema/table/row-changer.ts';
+import type { StoredRow } from '../../schema/table/stored-row.ts';
+import { WriteSession } from '../../schema/table/write-session.ts';
+import type { StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
+import { compilePlan } from '../executor/compile-plan.ts';
+import {
+  countReads,
+  type ExecutionContext,
+  locksOf,
+  locksOneRow,
+  type OperatorFactory,
+} from '../executor/execution-context.ts';
+import { type CompiledInitialSubquery, compileInitial, openWriting } from '../executor/initial-subqueries.ts';
+import { readsWholeTable } from '../executor/select-plan.ts';
+import type { CatalogOf } from './guarded-write.ts';
+import { afterReading, eachBatch, mayChangeWhileRead, type Row, rowsOf } from './source-rows.ts';
+import { TargetRows } from './target-rows.ts';
+import { isIgnorable, okOutcome } from './write-outcome.ts';
+
+export { bindDeleteStatement as bindDelete } from '../../planning/binder/bind-write.ts';
+
+const NO_COLUMNS: ReadonlySet<number> = new Set();
+
+export class DeletePlan {
+  readonly readsWholeTable: boolean;
+  readonly #bound: BoundWrite;
+  readonly #catalogOf: CatalogOf;
+  readonly #source: OperatorFactory;
+  readonly #initial: readonly CompiledInitialSubquery[];
+  readonly #tableReads: number;
+  /** See `openExecution`. */
+  readonly #readsByKeyLocks: boolean;
+  readonly #targets: readonly TargetRows[];
+  readonly #removesWhileReading: boolean;
+
+  constructor(bound: BoundWrite, catalogOf: CatalogOf) {
+    this.readsWholeTable = readsWholeTable(bound.plan.plan);
+    const { environment } = bound.context;
+    const changers = new RowChangers(environment.catalog, catalogOf, rowBinder(environment));
+    this.#bound = bound;
+    this.#catalogOf = catalogOf;
+    this.#source = compilePlan(bound.plan.plan);
+    this.#initial = compileInitial(bound.plan.initial);
+    this.#tableReads = countReads(bound.plan);
+    this.#targets = bound.targets.map((target) => new TargetRows(target, bound.targets, changers));
+    this.#readsByKeyLocks = locksOneRow(bound.plan) && this.#targets.every(({ changer }) => changer.needsOnlyRow());
+    this.#removesWhileReading = bound.targets.length === 1 && mayChangeWhileRead(bound.plan.plan, NO_COLUMNS);
+  }
+
+  execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
+    const opened = openWriting(
+      statement,
+      this.#bound.plan.slotCount,
+      this.#initial,
+      this.#tableReads,
+      this.#bound.plan.plan,
+      this.#readsByKeyLocks,
+    );
+    return chain(opened, (context) => this.#read(statement, context));
+  }
+
+  #read(statement: StatementContext, context: ExecutionContext): ValueOrPromise<StatementOutcome> {
+    const session = new WriteSession(statement, context.evaluation, locksOf(context));
+    const source = this.#source(context);
+    const [target] = this.#targets;
+    if (!this.#removesWhileReading || target?.changer.changesAlone(session) !== true) {
+      return afterReading(source, context.evaluation, (held) => this.#removeAll(held, session));
+    }
+    let affectedRows = 0;
+    const removeBatch = (batch: Batch): ValueOrPromise<void> => {
+      const rows = rowsOf(batch)
+        .map((row) => target.find(session, row))
+        .filter((row) => row !== undefined);
+      affectedRows += rows.length;
+      return target.changer.remove(session, rows);
+    };
+    return chain(eachBatch(source, context.evaluation, removeBatch), () =>
+      this.#outcome(session, [[target, affectedRows]]),
+    );
+  }
+
+  #outcome(session: WriteSession, removed: readonly (readonly [TargetRows, number])[]): StatementOutcome {
+    const count = (sign: number): void => {
+      for (const [{ changer }, rows] of removed)
+        session.countRows(this.#catalogOf(changer.table).statistics, changer.table, sign * rows);
+    };
+    count(-1);
+    session.statement.whenRedone(() => count(1));
+    return okOutcome({ affectedRows: removed.reduce((sum, [, rows]) => sum + rows, 0) });
+  }
+
+  /** Deletes the buffered rows from each target table in turn. */
+  async #removeAll(held: SpillableRowBuffer, session: WriteSession): Promise<StatementOutcome> {
+    const removed: [TargetRows, number][] = [];
+    for (const target of this.#targets) {
+      const seen = new Set<Handle>();
+      await target.changer.rowsAreLocked(session);
+      const remove = target.changer.isWithoutChildren(session) ? this.#removeRows : this.#removeParents;
+      await eachBatch(held.reader(), session.evaluation, (batch) => remove(target, session, rowsOf(batch), seen));
+      removed.push([target, seen.size]);
+    }
+    return this.#outcome(session, removed);
+  }
+
+  /** `seen` holds the rows that have already been deleted. */
+  readonly #removeRows = (
+    target: TargetRows,
+    session: WriteSession,
+    input: readonly Row[],
+    seen: Set<Handle>,
+  ): ValueOrPromise<void> => {
+    const rows: StoredRow[] = [];
+    for (const values of input) {
+      const row = target.find(session, values);
+      if (row === undefined || seen.has(row.handle)) continue;
+      seen.add(row.handle);
+      rows.push(row);
+    }
+    return target.changer.remove(session, rows);
+  };
+
+  /** Deletes parent rows one by one, because an earlier cascade may have removed a row, which is then not counted. */
+  readonly #removeParents = async (
+    target: TargetRows,
+    session: WriteSession,
+    input: readonly Row[],
+    seen: Set<Handle>,
+  ): Promise<void> => {
+    const { changer } = target;
+    const process = (at: number): Promise<void> => this.#removeParent(target, session, input[at] as Row, seen);
+    if (input.length < MIN_ROWS_AHEAD || !mayLockAhead(session, changer)) {
+      for (let at = 0; at < input.length; at++) await process(at);
+      return;
+    }
+    const rowsAt = (from: number, end: number): readonly (StoredRow | undefined)[] =>
+      input.slice(from, end).map((values) => target.find(session, values));
+    await forEachLockingAhead(session, input.length, {
+      lock: (from, end) => lockChildren(session, changer, rowsAt(from, end)),
+      process,
+    });
+  };
+
+  async #removeParent(target: TargetRows, session: WriteSession, values: Row, seen: Set<Handle>): Promise<void> {
+    const row = target.find(session, values);
+    if (row === undefined || seen.has(row.handle)) return;
+    let mark = this.#bound.ignore ? session.transaction.checkpoint() : undefined;
+    const afterTriggers = (): void => {
+      if (mark !== undefined) mark = session.transaction.checkpoint();
+    };
+    try {
+      await target.changer.remove(session, [row], afterTriggers);
+      seen.add(row.handle);
+    } catch (error) {
+      if (mark === undefined || !isIgnorable(error)) throw error;
+      session.transaction.rollbackTo(mark);
+      if (error instanceof SqlError) session.evaluation.warnError(error);
+    }
+    await session.pause();
+  }
+}

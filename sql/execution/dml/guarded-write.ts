@@ -1,0 +1,109 @@
+/**
+ * Wraps a write plan with metadata locks. The transaction takes a shared lock on every table that the statement reads
+ * or may change. If the schema has changed by the time the locks are granted, the statement must be replanned.
+ */
+
+import { chain, isPromise, type ValueOrPromise } from '../../../base/index.ts';
+import type { TableInfo } from '../../../engine/index.ts';
+import type { Catalog } from '../../schema/catalog/catalog.ts';
+import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
+import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
+import type { WrittenTable } from '../../schema/table/row-changer.ts';
+import type { Need } from '../../statement/required-privileges.ts';
+import {
+  type ExecutablePlan,
+  SchemaMoved,
+  type StatementContext,
+  type StatementOutcome,
+} from '../../statement/statement-context.ts';
+import { type GuardedTables, lockTables } from '../executor/table-guard.ts';
+
+/** Returns the catalog that holds a table: the cluster's, or the session's for a temporary table. */
+export type CatalogOf = (table: TableInfo) => Catalog;
+
+export interface GuardedWriteOptions {
+  readonly catalog: Catalog;
+  /** Returns the latest schema of the session that made the plan. */
+  readonly newest: () => CatalogSnapshot;
+  /** The schema the plan was made for. */
+  readonly snapshot: CatalogSnapshot;
+  readonly targets: readonly WrittenTable[];
+  readonly cacheable: boolean;
+  readonly fixedSlots: readonly number[];
+  readonly needs: readonly Need[];
+  /** The ids of all tables that the statement names, including its targets. */
+  readonly namedTables: ReadonlySet<number>;
+  /** Tables that its queries read FOR UPDATE or FOR SHARE. */
+  readonly lockingReads?: GuardedTables;
+  readonly locksReads?: ExecutablePlan['locksReads'];
+  readonly plan: Pick<ExecutablePlan, 'execute' | 'readsWholeTable'>;
+}
+
+export interface ReachedTable extends WrittenTable {
+  /** The table is only read, for a foreign key check. */
+  readonly isParent?: boolean;
+}
+
+/** Returns the targets, the tables that foreign key cascades can change, and the parent tables that are checked. */
+export function reachedTables(snapshot: CatalogSnapshot, targets: readonly WrittenTable[]): readonly ReachedTable[] {
+  const reached = new Map<number, ReachedTable>();
+  const visit = (written: WrittenTable): void => {
+    if (reached.has(written.table.id)) return;
+    reached.set(written.table.id, written);
+    for (const { database, table } of snapshot.referencing(written.database, written.table.name))
+      visit({ database, table });
+  };
+  for (const target of targets) visit(target);
+  for (const { table } of [...reached.values()]) {
+    for (const { referencedDatabase: database, referencedTable } of table.foreignKeys) {
+      const parent = snapshot.table(database, referencedTable);
+      if (parent !== undefined && !reached.has(parent.id)) {
+        reached.set(parent.id, { database, table: parent, isParent: true });
+      }
+    }
+  }
+  return [...reached.values()];
+}
+
+export class GuardedWrite implements ExecutablePlan {
+  readonly columns = [];
+  readonly isWrite = true;
+  readonly cacheable: boolean;
+  readonly fixedSlots: readonly number[];
+  readonly needs: readonly Need[];
+  readonly #options: GuardedWriteOptions;
+  /** The tables to lock. Temporary tables are excluded, because they have no other writers. */
+  readonly #tables: GuardedTables;
+  readonly writesOwnOnly: boolean;
+  readonly readsWholeTable: boolean | undefined;
+  readonly locksReads: ExecutablePlan['locksReads'];
+  readonly namedTables: ReadonlySet<number>;
+
+  constructor(options: GuardedWriteOptions) {
+    this.#options = options;
+    this.cacheable = options.cacheable;
+    this.fixedSlots = options.fixedSlots;
+    this.needs = options.needs;
+    this.readsWholeTable = options.plan.readsWholeTable;
+    this.namedTables = options.namedTables;
+    this.locksReads = options.locksReads ?? 'always';
+    const written = reachedTables(options.snapshot, options.targets).filter(({ table }) => !isTemporaryTable(table));
+    this.#tables = new Map([
+      ...Array.from(options.namedTables, (id) => [id, 'read'] as const),
+      ...(options.lockingReads ?? []),
+      ...written.map(({ table }) => [table.id, 'write'] as const),
+    ]);
+    this.writesOwnOnly = written.length === 0;
+  }
+
+  execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
+    for (const { table } of this.#options.targets) statement.refuseNamedOutside(table);
+    return chain(statement.transaction.writable(), (transaction) => {
+      const wait = lockTables(this.#options.catalog.metadataLocks, this.#tables, transaction, statement);
+      if (isPromise(wait)) return wait.then(() => this.execute(statement));
+      const { newest, snapshot, plan } = this.#options;
+      if (newest().version !== snapshot.version) throw new SchemaMoved();
+      return plan.execute(statement);
+    });
+  }
+}

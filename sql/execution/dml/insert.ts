@@ -1,0 +1,183 @@
+/** Executes INSERT and REPLACE, with rows from a VALUES list or from a query. */
+
+import { chain, isPromise, mapInSteps, type Steps, type ValueOrPromise } from '../../../base/index.ts';
+import { countWarnings, ignoring, type Operator, SqlError, type SqlWarning } from '../../../engine/index.ts';
+import { TransactionError } from '../../../tikv-lite/index.ts';
+import type { BoundInsert, InsertItem } from '../../planning/binder/bind-insert.ts';
+import type { Catalog } from '../../schema/catalog/catalog.ts';
+import { WriteSession } from '../../schema/table/write-session.ts';
+import type { StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
+import { compilePlan } from '../executor/compile-plan.ts';
+import { type ExecutionContext, locksOf, type OperatorFactory, withEvaluation } from '../executor/execution-context.ts';
+import { type CompiledInitialSubquery, compileInitial, openWriting } from '../executor/initial-subqueries.ts';
+import { RowSubqueries } from '../executor/row-subqueries.ts';
+import { callsPrograms } from '../executor/select-plan.ts';
+import type { AssignedValue } from './assigned-value.ts';
+import { type InsertRun, type RowFeed, RowInserter } from './row-inserter.ts';
+import { afterReading, eachBatch, type Row, RowCoalescer, readsTable, rowsOf } from './source-rows.ts';
+import { okOutcome } from './write-outcome.ts';
+
+export class InsertPlan {
+  readonly #bound: BoundInsert;
+  readonly #catalog: Catalog;
+  readonly #inserter: RowInserter;
+  /** The VALUES rows that follow `plainRows`. */
+  #rows: readonly (readonly AssignedValue[])[] = [];
+  readonly #source: OperatorFactory | undefined;
+  readonly #sourceItems: readonly AssignedValue[];
+  readonly #initial: readonly CompiledInitialSubquery[];
+  readonly #rowSubqueries: RowSubqueries;
+  /** The source query can be streamed while rows are inserted. */
+  readonly #insertsWhileReading: boolean;
+  readonly #callsPrograms: boolean;
+  /** The statement has several rows, so its OK packet reports records, duplicates and warnings. */
+  readonly #isBulk: boolean;
+  /** The number of table reads. An upsert reads the conflicting row, and its subqueries read in addition. */
+  readonly #tableReads: number;
+  /** See `openExecution`. */
+  readonly #readsByKeyLocks: boolean;
+
+  static *of(bound: BoundInsert, catalog: Catalog): Steps<InsertPlan> {
+    const plan = new InsertPlan(bound, catalog);
+    plan.#rows = yield* mapInSteps(bound.rows, (row) => plan.#assigned(row));
+    return plan;
+  }
+
+  private constructor(bound: BoundInsert, catalog: Catalog) {
+    this.#bound = bound;
+    this.#catalog = catalog;
+    this.#inserter = new RowInserter(bound, catalog);
+    this.#source = bound.source === undefined ? undefined : compilePlan(bound.source.plan);
+    this.#sourceItems = this.#assigned(bound.sourceItems);
+    this.#initial = compileInitial(bound.initial.initial);
+    this.#rowSubqueries = new RowSubqueries(this.#initial);
+    this.#insertsWhileReading = bound.source !== undefined && !readsTable(bound.source.plan, bound.table.id);
+    this.#callsPrograms = bound.source !== undefined && callsPrograms(bound.source.plan);
+    this.#tableReads = 1 + (bound.onDuplicate.length > 0 || !this.#rowSubqueries.isEmpty ? this.#initial.length : 0);
+    this.#isBulk = bound.source !== undefined || bound.rowCount > 1;
+    const isPlain = !this.#isBulk && !bound.replace && !bound.ignore && bound.onDuplicate.length === 0;
+    const hasTriggers = bound.context.environment.catalog.triggersOf(bound.table).length > 0;
+    this.#readsByKeyLocks = isPlain && !hasTriggers && this.#initial.length + bound.table.foreignKeys.length === 0;
+  }
+
+  execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
+    const opened = openWriting(
+      statement,
+      this.#bound.initial.slotCount,
+      this.#initial,
+      this.#tableReads,
+      undefined,
+      this.#readsByKeyLocks,
+    );
+    return chain(opened, (context) => this.#run(statement, context));
+  }
+
+  #run(statement: StatementContext, context: ExecutionContext): ValueOrPromise<StatementOutcome> {
+    const base = this.#bound.ignore ? ignoring(context.evaluation) : context.evaluation;
+    const { evaluation, count } = this.#isBulk ? countWarnings(base) : { evaluation: base, count: noWarnings };
+    const run = this.#inserter.begin(new WriteSession(statement, evaluation, locksOf(context)));
+    if (!this.#rowSubqueries.isEmpty)
+      run.evaluateSubquery = this.#rowSubqueries.evaluator(withEvaluation(context, evaluation));
+    if (this.#bound.rowCount > 0) this.#inserter.deferUniquenessCheck(run, this.#bound.rowCount);
+    for (const warning of this.#bound.context.warnings) evaluation.warn(warning);
+    if (this.#source === undefined)
+      return this.#insert(run, count, () => this.#inserter.insert(run, this.#ownRows(run)));
+    const source = this.#source(this.#bound.ignore ? withEvaluation(context, base) : context);
+    // A stored function must see the earlier rows, and what their triggers did.
+    if (this.#insertsWhileReading && (this.#callsPrograms || this.#inserter.changesOnlyTarget(run.session))) {
+      return this.#insert(run, count, () => this.#insertFrom(source, run));
+    }
+    return afterReading(source, evaluation, (held) =>
+      this.#insert(run, count, () => this.#insertFrom(held.reader(), run)),
+    );
+  }
+
+  #assigned(items: readonly InsertItem[]): readonly AssignedValue[] {
+    const { offsets } = this.#bound;
+    return items.map((item, i) => this.#inserter.item(item, offsets[i] as number));
+  }
+
+  #ownRows({ session }: InsertRun): RowFeed {
+    const { rowCount, plainRows } = this.#bound;
+    const warn = (warning: SqlWarning): void => session.evaluation.warn(warning);
+    const items = (at: number, isQuiet = false): readonly AssignedValue[] =>
+      plainRows !== undefined && at < plainRows.count
+        ? this.#assigned(plainRows.row(at, isQuiet ? () => undefined : warn))
+        : (this.#rows[at - (plainRows?.count ?? 0)] as readonly AssignedValue[]);
+    return { count: rowCount, items, input: () => undefined };
+  }
+
+  #insertFrom(source: Operator, run: InsertRun): ValueOrPromise<void> {
+    const { evaluation } = run.session;
+    const insert = (rows: readonly Row[]): ValueOrPromise<void> => this.#inserter.insert(run, this.#feed(rows));
+    // A stored function may read the rows that the statement has inserted so far.
+    if (this.#callsPrograms) return eachBatch(source, evaluation, (batch) => insert(rowsOf(batch)));
+    return this.#insertGathered(source, run, new RowCoalescer(insert));
+  }
+
+  async #insertGathered(source: Operator, { session }: InsertRun, gathered: RowCoalescer): Promise<void> {
+    try {
+      await eachBatch(source, session.evaluation, (batch) => gathered.add(batch));
+    } catch (error) {
+      // Insert the earlier rows first, because their errors take precedence over the read error.
+      await gathered.end();
+      throw error;
+    }
+    await gathered.end();
+  }
+
+  #feed(rows: readonly Row[]): RowFeed {
+    return { count: rows.length, items: () => this.#sourceItems, input: (at) => rows[at] };
+  }
+
+  #insert(
+    run: InsertRun,
+    warnings: () => number,
+    insertAll: () => ValueOrPromise<void>,
+  ): ValueOrPromise<StatementOutcome> {
+    const fail = (cause: unknown): ValueOrPromise<never> => {
+      // An earlier row may have an unchecked duplicate key, whose error takes precedence. A write conflict forces a
+      // retry with checks.
+      const isEarly = run.claimsAtCommit && cause instanceof SqlError;
+      const error = isEarly ? new TransactionError('write-conflict', cause.message) : cause;
+      return chain(run.ids.abandon(error), () => {
+        throw error;
+      });
+    };
+    let inserted: ValueOrPromise<void>;
+    try {
+      inserted = insertAll();
+    } catch (error) {
+      return fail(error);
+    }
+    const finish = (): ValueOrPromise<StatementOutcome> =>
+      chain(run.ids.finish(), (lastInsertId) => this.#outcome(run, lastInsertId, warnings));
+    return isPromise(inserted) ? inserted.then(finish, fail) : finish();
+  }
+
+  /** Undoes the row count and ids after the commit met a duplicate key or a lock, because the statement is retried. */
+  #takeBack(run: InsertRun): void {
+    run.session.countRows(this.#catalog.statistics, this.#bound.table, -run.added);
+    if (run.claimsAtCommit) run.ids.takeBack();
+  }
+
+  #outcome(run: InsertRun, lastInsertId: number | bigint, warnings: () => number): StatementOutcome {
+    const { copied, deleted } = run;
+    const records = run.records - run.omitted;
+    const { ignore, context, table } = this.#bound;
+    run.session.countRows(this.#catalog.statistics, table, run.added);
+    run.session.statement.whenRedone(() => this.#takeBack(run));
+    const updated = context.environment.countFoundRows ? run.touched : run.updated;
+    // For INSERT … SELECT, only rows that changed count as duplicates.
+    const duplicates = ignore ? records - copied : deleted + (this.#source === undefined ? updated : run.updated);
+    return okOutcome({
+      affectedRows: copied + deleted + updated,
+      lastInsertId,
+      info: this.#isBulk ? `Records: ${records}  Duplicates: ${duplicates}  Warnings: ${warnings()}` : '',
+    });
+  }
+}
+
+function noWarnings(): number {
+  return 0;
+}

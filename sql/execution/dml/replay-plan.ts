@@ -1,0 +1,339 @@
+/**
+ * Applies binlog row events as a MySQL replica does. Rows are found by their keys, missing ids and columns follow the
+ * table's defaults, and foreign keys are checked according to the event's flags. All events of a BINLOG statement form
+ * one statement. Generated values in an event are kept, and the others are computed in the event's time zone.
+ */
+
+import type { ValueOrPromise } from '../../../base/index.ts';
+import {
+  type ColumnInfo,
+  columnAssigner,
+  type DateTime,
+  type Datum,
+  deriveEvaluation,
+  type EvaluationContext,
+  Json,
+  SqlError,
+  type SqlMode,
+  sqlErrors,
+  type TimeZone,
+  timestampFromUtc,
+} from '../../../engine/index.ts';
+import type { Transaction } from '../../../tikv-lite/index.ts';
+import type { Catalog } from '../../schema/catalog/catalog.ts';
+import { wholeId } from '../../schema/catalog/id-allocator.ts';
+import { rowIdKey } from '../../schema/catalog/meta-keys.ts';
+import { counterOf, shardedRowId } from '../../schema/catalog/sharded-ids.ts';
+import { mayLockAhead } from '../../schema/table/lock-ahead.ts';
+import { findRows, placeImage, type RowFinder, replicatedColumns } from '../../schema/table/replayed-rows.ts';
+import type { RowChanger, RowChangers, WrittenTable } from '../../schema/table/row-changer.ts';
+import type { RowImage, StoredRow } from '../../schema/table/stored-row.ts';
+import { finishCopiedRow, type RowValue } from '../../schema/table/table-rules.ts';
+import type { NewRow } from '../../schema/table/table-writer.ts';
+import { WriteSession } from '../../schema/table/write-session.ts';
+import type { ColumnMatch, JsonPatch, ReplayedRow, ReplayedRows } from '../../statement/event-decoder.ts';
+import type { StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
+import { locksOf, openExecution } from '../executor/execution-context.ts';
+import { type ImagePair, ReplayedKeys } from './replay-lock-ahead.ts';
+import { okOutcome } from './write-outcome.ts';
+
+export interface ReplaySettings {
+  /** replica_type_conversions. */
+  readonly conversions: ReadonlySet<string>;
+  /** With rbr_exec_mode = IDEMPOTENT, existing rows are replaced and missing rows are skipped. */
+  readonly isIdempotent: boolean;
+  /** Resolves a value of @@time_zone. Throws error 1298. */
+  readonly timeZoneOf: (name: string) => TimeZone;
+  /** The events include all cascaded changes, so foreign keys are ignored whatever their flags say. */
+  readonly ignoresForeignKeys?: boolean | undefined;
+  /** Called before each event is applied, and again if the statement is retried. */
+  readonly onEvent?: ((index: number, transaction: Transaction) => void) | undefined;
+}
+
+interface PlacedRow extends ImagePair {
+  /** Their columns are offsets in the table. */
+  readonly patches: readonly JsonPatch[] | undefined;
+}
+
+/** The number of rows whose unique keys are locked in one batch. */
+const ROWS_AHEAD = 128;
+
+export class ReplayPlan {
+  readonly #events: readonly (readonly [ReplayedRows, WrittenTable])[];
+  readonly #changers: RowChangers;
+  readonly #catalog: Catalog;
+  readonly #settings: ReplaySettings;
+
+  constructor(
+    events: readonly (readonly [ReplayedRows, WrittenTable])[],
+    changers: RowChangers,
+    catalog: Catalog,
+    settings: ReplaySettings,
+  ) {
+    this.#events = events;
+    this.#changers = changers;
+    this.#catalog = catalog;
+    this.#settings = settings;
+  }
+
+  async execute(statement: StatementContext): Promise<StatementOutcome> {
+    const context = await openExecution(statement, 0, 'write', 1);
+    // Values that the source stored must be accepted, regardless of the session's sql_mode.
+    const sqlMode: SqlMode = { ...context.evaluation.sqlMode, strict: false, noZeroDate: false, noZeroInDate: false };
+    const evaluation = deriveEvaluation(context.evaluation, { sqlMode });
+    const locks = locksOf(context);
+    const placed: (readonly PlacedRow[] | undefined)[] = [];
+    try {
+      const ahead = new WriteSession(statement, evaluation, locks);
+      await this.#lockAhead(ahead, placed);
+      let before: ReplayedRows | undefined;
+      for (const [index, [event, target]] of this.#events.entries()) {
+        this.#settings.onEvent?.(index, locks.transaction);
+        // Events with different flags become separate statements in this server's binlog.
+        const checksForeignKeys = this.#checksForeignKeys(event);
+        const goesOn =
+          !event.startsStatement && before !== undefined && this.#checksForeignKeys(before) === checksForeignKeys;
+        if (!goesOn && statement.outermost !== undefined) statement.outermost.firstWrites = undefined;
+        const session = new WriteSession(statement, this.#inZoneOf(event, evaluation), locks, goesOn);
+        session.zoneName = event.timeZone;
+        if (!checksForeignKeys) session.skipForeignKeys();
+        before = event;
+        const rows = placed[index] ?? placeRows(event, target, this.#settings, session.evaluation);
+        await new EventApplier(session, this.#changers.of(target), this.#catalog, this.#settings).apply(event, rows);
+        const pause = ahead.pause();
+        if (pause !== undefined) await pause;
+      }
+    } finally {
+      await locks.releaseAhead();
+    }
+    return okOutcome({});
+  }
+
+  #checksForeignKeys(event: ReplayedRows): boolean {
+    return event.checksForeignKeys && this.#settings.ignoresForeignKeys !== true;
+  }
+
+  #inZoneOf({ timeZone }: ReplayedRows, evaluation: EvaluationContext): EvaluationContext {
+    if (timeZone === undefined) return evaluation;
+    return deriveEvaluation(evaluation, { timeZone: this.#settings.timeZoneOf(timeZone) });
+  }
+
+  /** With remote stores, decodes the rows into `placed` and locks their keys. */
+  async #lockAhead(session: WriteSession, placed: (readonly PlacedRow[] | undefined)[]): Promise<void> {
+    const keys = new ReplayedKeys(session);
+    try {
+      for (const [index, [event, target]] of this.#events.entries()) {
+        const changer = this.#changers.of(target);
+        if (!mayLockAhead(session, changer)) continue;
+        const inZone = new WriteSession(session.statement, this.#inZoneOf(event, session.evaluation), session.locks);
+        const rows = placeRows(event, target, this.#settings, inZone.evaluation);
+        placed[index] = rows;
+        keys.add(inZone, changer, rows, this.#checksForeignKeys(event));
+      }
+    } catch (error) {
+      // The error recurs when its event is applied, after any error of an earlier event.
+      if (!(error instanceof SqlError)) throw error;
+    }
+    await keys.lock();
+  }
+}
+
+class EventApplier {
+  readonly #session: WriteSession;
+  readonly #changer: RowChanger;
+  readonly #catalog: Catalog;
+  readonly #settings: ReplaySettings;
+  #rows = 0;
+
+  constructor(session: WriteSession, changer: RowChanger, catalog: Catalog, settings: ReplaySettings) {
+    this.#session = session;
+    this.#changer = changer;
+    this.#catalog = catalog;
+    this.#settings = settings;
+  }
+
+  async apply(event: ReplayedRows, rows: readonly PlacedRow[]): Promise<void> {
+    const { kind } = event;
+    if (kind === 'insert') return this.#insert(rows.map(({ after }) => after as RowImage));
+    const finder = await this.#finder(rows);
+    const stored = storedOnSource(event, this.#changer);
+    await this.#changer.rowsAreLocked(this.#session);
+    for (const row of rows) {
+      await this.#changeOne(finder, row, stored);
+      const pause = this.#session.pause();
+      if (pause !== undefined) await pause;
+    }
+    if (kind === 'delete') this.#session.countRows(this.#catalog.statistics, this.#changer.table, -rows.length);
+  }
+
+  #finder(rows: readonly PlacedRow[]): Promise<RowFinder> {
+    return findRows(
+      this.#session,
+      this.#changer.writer,
+      rows.map(({ before }) => before as RowImage),
+    );
+  }
+
+  /** The cascade of an earlier row may have changed this row after the event's rows were searched for. */
+  async #findCascaded(image: RowImage): Promise<StoredRow | undefined> {
+    const changer = this.#changer;
+    if (changer.table.foreignKeys.length === 0 || changer.isWithoutChildren(this.#session)) return undefined;
+    return (await findRows(this.#session, changer.writer, [image])).find(image);
+  }
+
+  async #changeOne(
+    finder: RowFinder,
+    { before, after, patches = [] }: PlacedRow,
+    stored: readonly number[],
+  ): Promise<void> {
+    const session = this.#session;
+    const row = (await finder.find(before as RowImage)) ?? (await this.#findCascaded(before as RowImage));
+    if (row === undefined) {
+      if (this.#settings.isIdempotent) return;
+      throw sqlErrors.keyNotFound(this.#changer.table.name);
+    }
+    if (after === undefined) return this.#changer.remove(session, [row]);
+    const values = row.values.map((value, offset) => (after[offset] === undefined ? value : (after[offset] as Datum)));
+    for (const { column, apply } of patches) {
+      const document = row.values[column];
+      if (!(document instanceof Json)) throw sqlErrors.keyNotFound(this.#changer.table.name);
+      values[column] = apply(document);
+    }
+    // A partial image omits a stored column only if the source has left it unchanged.
+    const isSupplied = (offset: number): boolean => after[offset] !== undefined || stored.includes(offset);
+    finishCopiedRow(this.#changer.rules, values, isSupplied, session.evaluation, ++this.#rows);
+    await this.#changer.overwrite(session, row, values);
+    finder.changed(this.#changer.writer.codec.handleAfter(row.handle, values, session.zone), values);
+  }
+
+  // ---- new rows -------------------------------------------------------------------------------------------------------
+
+  async #insert(images: readonly RowImage[]): Promise<void> {
+    const session = this.#session;
+    const { writer, table } = this.#changer;
+    await this.#followIds(images);
+    const claimsAhead = this.#changer.needsOnlyKeys(session);
+    for (let first = 0; first < images.length; first += ROWS_AHEAD) {
+      const made: NewRow[] = [];
+      for (const image of images.slice(first, first + ROWS_AHEAD)) made.push(await this.#makeRow(image));
+      const claimed = claimsAhead && made.length > 1 ? await writer.claimAhead(session, made) : 0;
+      for (const row of made.slice(0, claimed)) writer.put(session, row);
+      for (const row of made.slice(claimed)) {
+        if (this.#settings.isIdempotent) await this.#makeWay(row);
+        const inserted = this.#changer.insert(session, row);
+        if (inserted !== undefined) await inserted;
+      }
+      session.evaluation.checkInterrupted();
+      await session.evaluation.yieldIfDue?.();
+    }
+    this.#session.countRows(this.#catalog.statistics, table, images.length);
+  }
+
+  async #makeWay(row: NewRow): Promise<void> {
+    const { writer } = this.#changer;
+    for (const { handle } of await writer.conflicts(this.#session, row, { all: true, isKept: false })) {
+      const existing = await writer.read(this.#session, handle);
+      if (existing !== undefined) await this.#changer.remove(this.#session, [existing]);
+    }
+  }
+
+  /** Advances AUTO_INCREMENT past the ids in the event. */
+  async #followIds(images: readonly RowImage[]): Promise<void> {
+    const { rules, table } = this.#changer;
+    const column = rules.autoIncrement;
+    if (column === undefined) return;
+    const largest = images.reduce((most, image) => {
+      const id = counterOf(column, wholeId((image[column.offset] ?? 0) as number | bigint));
+      return id > most ? id : most;
+    }, 0n);
+    if (largest > 0n) await this.#catalog.ids.follow(table, largest);
+  }
+
+  #makeRow(image: RowImage): ValueOrPromise<NewRow> {
+    const session = this.#session;
+    const { rules, table, writer } = this.#changer;
+    const number = ++this.#rows;
+    const values = rules.initial.map((value, offset) =>
+      image[offset] === undefined ? value : (image[offset] as Datum),
+    );
+    for (const offset of [...rules.computedDefaults, ...rules.required]) {
+      if (image[offset] !== undefined) continue;
+      values[offset] = (rules.defaults[offset] as RowValue)(values, session.evaluation, number);
+    }
+    // MySQL may log NULL for a virtual column that has a value when it is read.
+    const isSupplied = (offset: number): boolean =>
+      image[offset] !== undefined && (image[offset] !== null || table.columns[offset]?.generated?.stored === true);
+    finishCopiedRow(rules, values, isSupplied, session.evaluation, number);
+    const encode = (rowId: bigint): NewRow =>
+      writer.encode(session, {
+        handle: writer.codec.handle(values, shardedRowId(table, rowId, session.transaction.startTs), session.zone),
+        values,
+      });
+    if (table.pkIsHandle || table.isCommonHandle) return encode(0n);
+    const rowId = this.#catalog.ids.allocate(rowIdKey(table.databaseId, table.id));
+    return typeof rowId === 'bigint' ? encode(rowId) : rowId.then(encode);
+  }
+}
+
+/** Returns the offsets of the STORED generated columns that the source's table has too. */
+function storedOnSource(event: ReplayedRows, { table, rules }: RowChanger): readonly number[] {
+  if (rules.generated.length === 0) return [];
+  const columns = replicatedColumns(table);
+  const shared = columns.slice(0, event.match(columns).length);
+  return shared.filter(({ generated }) => generated?.stored === true).map(({ offset }) => offset);
+}
+
+type Convert = (evaluation: EvaluationContext, value: Datum, rowNumber: number) => Datum;
+
+const toLocalTime: Convert = ({ timeZone }, value) => timestampFromUtc(value as DateTime, timeZone);
+
+/** Maps an event's rows to the table's columns, and converts types where needed. Throws error 1677. */
+function placeRows(
+  event: ReplayedRows,
+  { database, table }: WrittenTable,
+  settings: ReplaySettings,
+  evaluation: EvaluationContext,
+): readonly PlacedRow[] {
+  const columns = replicatedColumns(table);
+  const matches = event.match(columns);
+  const shared = columns.slice(0, matches.length);
+  const converters = matches.map((match, i): Convert | undefined => {
+    const column = shared[i] as ColumnInfo;
+    const isTimestamp = column.type.name === 'timestamp';
+    if (match.kind === 'same') return isTimestamp ? toLocalTime : undefined;
+    if (match.kind !== 'aliased' && !isAllowed(match, settings.conversions)) {
+      throw sqlErrors.replicaConversionFailed(i + 1, `${database}.${table.name}`, match.from, match.to);
+    }
+    const assign = columnAssigner((match as ColumnMatch & { readonly kind: 'converted' }).type, column);
+    return isTimestamp
+      ? (context, value, number) => assign(context, toLocalTime(context, value, number), number)
+      : assign;
+  });
+  const isConverted = converters.some((convert) => convert !== undefined);
+  const place = (image: ReplayedRow['before'], number: number): RowImage | undefined => {
+    if (image === null) return undefined;
+    const fitting = isConverted ? image.map((value, i) => converted(converters[i], evaluation, value, number)) : image;
+    return placeImage(fitting, shared, table);
+  };
+  return event.rows(columns).map(({ before, after, patches }, i) => ({
+    before: place(before, i + 1),
+    after: place(after, i + 1),
+    patches: patches?.flatMap(({ column, apply }) => {
+      const own = shared[column];
+      return own === undefined ? [] : [{ column: own.offset, apply }];
+    }),
+  }));
+}
+
+function converted(
+  convert: Convert | undefined,
+  evaluation: EvaluationContext,
+  value: Datum | undefined,
+  number: number,
+): Datum | undefined {
+  return convert === undefined || value === undefined || value === null ? value : convert(evaluation, value, number);
+}
+
+function isAllowed(match: ColumnMatch, conversions: ReadonlySet<string>): boolean {
+  return match.kind === 'converted' && conversions.has(match.isLossy ? 'ALL_LOSSY' : 'ALL_NON_LOSSY');
+}

@@ -1,0 +1,744 @@
+/**
+ * Inserts rows into one table for INSERT, REPLACE and LOAD DATA. It builds each row from the given values, defaults and
+ * ids, and skips, replaces or updates the rows that have the same unique keys.
+ *
+ * Uniqueness is checked in one of three ways:
+ * - The first attempt of an autocommit INSERT defers the check to the commit.
+ * - Other statements that only need to know that their keys are unused build a batch of rows and lock all its keys at
+ *   once.
+ * - All remaining statements lock the keys row by row. With remote stores, they predict the keys of the following rows
+ *   and lock them ahead.
+ */
+
+import { chain, isPromise, type ValueOrPromise } from '../../../base/index.ts';
+import {
+  type Datum,
+  deriveEvaluation,
+  type EvaluationContext,
+  type Handle,
+  reportDataError,
+  SqlError,
+  sqlErrors,
+} from '../../../engine/index.ts';
+import {
+  type BoundAssignment,
+  type BoundInsert,
+  type InsertItem,
+  writesCopiedRows,
+} from '../../planning/binder/bind-insert.ts';
+import { rowBinder } from '../../planning/binder/table-expression.ts';
+import type { Catalog } from '../../schema/catalog/catalog.ts';
+import { autoIncrementKey, rowIdKey } from '../../schema/catalog/meta-keys.ts';
+import { OrderedIds } from '../../schema/catalog/ordered-ids.ts';
+import { columnLayout, RandomIds, shardedRowId } from '../../schema/catalog/sharded-ids.ts';
+import type { AscendingKeys } from '../../schema/table/ascending-keys.ts';
+import {
+  forEachLockingAhead,
+  lockNewRows,
+  MIN_ROWS_AHEAD,
+  mayLockAhead,
+  type PredictedRow,
+} from '../../schema/table/lock-ahead.ts';
+import { type RowChanger, RowChangers } from '../../schema/table/row-changer.ts';
+import { checkNulls } from '../../schema/table/row-triggers.ts';
+import { isSameRow, type StoredRow } from '../../schema/table/stored-row.ts';
+import { finishCopiedRow, RowSkipped, type RowValue } from '../../schema/table/table-rules.ts';
+import type { Conflict, NewRow } from '../../schema/table/table-writer.ts';
+import type { WriteSession } from '../../schema/table/write-session.ts';
+import { predictLeading, withoutWarnings } from '../executor/prediction.ts';
+import type { EvaluateForRow } from '../executor/row-subqueries.ts';
+import {
+  type AssignedValue,
+  assignedColumn,
+  assignedValue,
+  assignInOrder,
+  ColumnValues,
+  hasExpressionDefault,
+} from './assigned-value.ts';
+import { everyId, type IdSource, InsertIds } from './insert-ids.ts';
+import { isIgnorable } from './write-outcome.ts';
+
+/** The number of rows that are built before their keys are locked in one batch. */
+const ROWS_AHEAD = 128;
+/**
+ * The most keys for which the uniqueness check is deferred to a one-phase commit. A larger statement must lock its keys
+ * as it goes.
+ */
+const MAX_UNCLAIMED_KEYS = 49_152;
+
+/** The rows of one call. Each is requested when it is processed, and again if the statement is retried. */
+export interface RowFeed {
+  readonly count: number;
+  /** Returns the values for the listed columns. With `isQuiet`, it raises no warnings. */
+  items(at: number, isQuiet?: boolean): readonly AssignedValue[];
+  /** Returns the input over which the items are evaluated, or undefined to use the row under construction. */
+  input(at: number, evaluation: EvaluationContext): readonly Datum[] | undefined;
+}
+
+/** Counters of one execution, as MySQL keeps them. */
+export class InsertRun {
+  readonly session: WriteSession;
+  readonly ids: InsertIds;
+  /** The number of rows so far, for messages. */
+  records: number;
+  /** The rows that a CHECK constraint rejected under IGNORE. MySQL does not count them. */
+  omitted = 0;
+  /** Rows that were stored, updated ones included. */
+  copied = 0;
+  deleted = 0;
+  updated = 0;
+  /** Rows that an upsert found, changed or not. */
+  touched = 0;
+  /** The net change in the table's row count. */
+  added = 0;
+  /** The uniqueness check is deferred to the commit. */
+  claimsAtCommit = false;
+  /** Set if some values are queries of their own. They may read the earlier rows, so each row is written at once. */
+  evaluateSubquery: EvaluateForRow | undefined;
+
+  /** `before` is the number of the statement's rows in earlier executions. */
+  constructor(session: WriteSession, ids: InsertIds, before = 0) {
+    this.session = session;
+    this.ids = ids;
+    this.records = before;
+  }
+}
+
+/** A row whose values are complete, except for the ids that are generated. */
+interface DraftRow {
+  readonly values: Datum[];
+  /** The value that the statement gave to the AUTO_INCREMENT column. */
+  readonly givenId: Datum | undefined;
+}
+
+/** A row that was built before its keys were locked. */
+interface BatchedRow {
+  readonly draft: DraftRow;
+  readonly row: NewRow;
+  /** Takes back the ids of the rows after this one. */
+  readonly rewindIds: () => void;
+  /** Reports the warnings that were raised since the previous row of the batch. */
+  readonly warnings: readonly (() => void)[];
+}
+
+/** Rows that are built ahead. Their warnings are held back, so that they stay in order with those about duplicates. */
+interface RowBatch extends Evaluating {
+  readonly rows: BatchedRow[];
+  readonly warnings: (() => void)[];
+}
+
+type Evaluating = Pick<WriteSession, 'evaluation'>;
+
+interface LeftColumn {
+  readonly offset: number;
+  readonly value: RowValue;
+}
+
+interface Assignment extends AssignedValue {
+  readonly offset: number;
+}
+
+export class RowInserter {
+  readonly #bound: BoundInsert;
+  readonly #catalog: Catalog;
+  readonly #changer: RowChanger;
+  /** The value compilers, by column offset. */
+  readonly #columnValues: ColumnValues[] = [];
+  readonly #onDuplicate: readonly Assignment[];
+  readonly #updatedOffsets: ReadonlySet<number>;
+  readonly #sets: readonly Assignment[];
+  /** The omitted columns: those with a default expression, and those without any default. */
+  readonly #computed: readonly LeftColumn[];
+  readonly #required: readonly LeftColumn[];
+  readonly #refusesNull: boolean;
+  readonly #idSource: IdSource | undefined;
+  /** The offset of the AUTO_INCREMENT column, or -1 if there is none. */
+  readonly #idOffset: number;
+  /** For copied rows, returns whether the statement gives the value of a generated column. */
+  readonly #isSupplied: ((offset: number) => boolean) | undefined;
+  readonly #rowIdKey;
+  readonly #ascendingKeys: AscendingKeys | undefined;
+
+  /**
+   * `ascendingKeys` may be given only for a table that has no other writers and no unique key except its record key.
+   */
+  constructor(bound: BoundInsert, catalog: Catalog, ascendingKeys?: AscendingKeys) {
+    const { table, database, offsets } = bound;
+    const { environment } = bound.context;
+    this.#bound = bound;
+    this.#catalog = catalog;
+    this.#changer = new RowChangers(environment.catalog, () => catalog, rowBinder(environment)).of({
+      database,
+      table,
+      viewChecks: bound.viewChecks,
+      partitions: bound.partitions,
+    });
+    this.#refusesNull = bound.rowCount === 1;
+    const refusesNull = this.#refusesNull || bound.source !== undefined;
+    this.#onDuplicate = bound.onDuplicate.map((assignment) => this.#assignment(assignment, refusesNull));
+    this.#updatedOffsets = new Set(this.#onDuplicate.map(({ offset }) => offset));
+    this.#sets = bound.sets.map((assignment) => this.#assignment(assignment, false));
+    const { rules } = this.#changer;
+    const given = new Set([...offsets, ...this.#sets.map(({ offset }) => offset)]);
+    const left = (offsets: readonly number[]): readonly LeftColumn[] =>
+      offsets
+        .filter((offset) => !given.has(offset))
+        .map((offset) => ({ offset, value: rules.defaults[offset] as RowValue }));
+    this.#isSupplied = writesCopiedRows(bound.context)
+      ? (offset) => given.has(offset) && table.columns[offset]?.generated?.stored === true
+      : undefined;
+    this.#computed = left(rules.computedDefaults);
+    this.#required = left(rules.required);
+    const { autoIncrement: column } = rules;
+    const key = autoIncrementKey(table.databaseId, table.id);
+    const losesIds = bound.source !== undefined;
+    this.#idSource =
+      column === undefined
+        ? undefined
+        : { column, key, allocator: catalog.ids, everyId: everyId(column.type), losesIds };
+    this.#idOffset = column?.offset ?? -1;
+    this.#rowIdKey = rowIdKey(table.databaseId, table.id);
+    this.#ascendingKeys = ascendingKeys;
+  }
+
+  #assignment({ offset, value }: BoundAssignment, refusesNull: boolean): Assignment {
+    const column = assignedColumn(this.#bound.table, offset);
+    return { offset, ...assignedValue(value, column, new Map(), refusesNull) };
+  }
+
+  /** Compiles the assignment of `item` to a column. */
+  item(item: InsertItem, offset: number): AssignedValue {
+    let column = this.#columnValues[offset];
+    if (column === undefined) {
+      column = new ColumnValues(this.#bound.table, offset, this.#refusesNull);
+      this.#columnValues[offset] = column;
+    }
+    return column.of(item);
+  }
+
+  /**
+   * Like `item`, for a field of a file. NULL for a NOT NULL column is reported and replaced by the implicit default.
+   */
+  fileItem(item: InsertItem, offset: number): AssignedValue {
+    const { type, name } = assignedColumn(this.#bound.table, offset);
+    const given = this.item(item, offset);
+    if (type.nullable || item === undefined) return given;
+    const { assign } = given;
+    const emptied = this.#changer.rules.missing[offset] as RowValue;
+    return {
+      value: (row, evaluation) => given.value?.(row, evaluation),
+      assign: (evaluation, field, number) => {
+        if (field !== null) return assign(evaluation, field, number);
+        if (type.name !== 'timestamp') reportDataError(evaluation, sqlErrors.warnNullToNotNull(name, number));
+        return emptied([], evaluation, number);
+      },
+    };
+  }
+
+  /** Starts an execution. `before` is the number of the statement's rows in earlier executions. */
+  begin(session: WriteSession, before = 0): InsertRun {
+    const { table, offsets, replace, namesColumns } = this.#bound;
+    const given = [...offsets, ...this.#sets.map(({ offset }) => offset), ...this.#updatedOffsets];
+    const isComplete = namesColumns && !this.#changer.triggers.hasBefore('INSERT');
+    session.gives(table, isComplete ? new Set(given) : undefined, true);
+    if (replace && !this.#changer.isWithoutChildren(session)) session.replaces();
+    return new InsertRun(session, new InsertIds(session.statement, this.#statementIdSource(session)), before);
+  }
+
+  #statementIdSource({ statement, transaction }: WriteSession): IdSource | undefined {
+    const { ids } = this.#catalog;
+    const source = this.#idSource;
+    if (source === undefined) return undefined;
+    const counter = ids.isOrdered(this.#bound.table) ? new OrderedIds(ids, this.#bound.rowCount) : ids;
+    const layout = columnLayout(source.column);
+    if (layout === undefined) return counter === ids ? source : { ...source, allocator: counter };
+    return {
+      ...source,
+      allocator: new RandomIds(counter, source.column, layout, transaction.startTs),
+      refusesExplicitIds: statement.variable('allow_auto_random_explicit_insert').value === 0,
+    };
+  }
+
+  /**
+   * Defers the uniqueness check to the commit if possible, because duplicates are rare. If the commit finds one, the
+   * statement is retried with ordinary checks.
+   */
+  deferUniquenessCheck(run: InsertRun, rows: number): void {
+    const { session } = run;
+    const { writer } = this.#changer;
+    if (run.evaluateSubquery !== undefined) return;
+    const isOnePhase = rows * (1 + writer.codec.indexes.length) <= MAX_UNCLAIMED_KEYS;
+    const mayWait = session.statement.transaction.claimsAtCommit === true && !this.#handlesDuplicates();
+    run.claimsAtCommit = isOnePhase && mayWait && this.#changer.needsOnlyKeys(session) && writer.maySkipClaims(session);
+  }
+
+  /** Returns whether the insert changes no other table, through triggers or cascades. */
+  changesOnlyTarget(session: WriteSession): boolean {
+    if (this.#changer.hasTriggers) return false;
+    return !this.#handlesDuplicates() || this.#changer.isWithoutChildren(session);
+  }
+
+  /** Inserts the rows. It stays synchronous until a row has to wait or the statement must yield. */
+  insert(run: InsertRun, feed: RowFeed): ValueOrPromise<void> {
+    if (feed.count > 1 && this.#locksInBatches(run)) return this.#insertInBatches(run, feed);
+    if (feed.count >= MIN_ROWS_AHEAD && this.#locksAhead(run)) return this.#insertLockingAhead(run, feed);
+    for (let i = 0; i < feed.count; i++) {
+      const pending = this.#insertOne(run, feed, i) ?? run.session.pause();
+      if (pending !== undefined) return this.#insertLater(run, feed, i + 1, pending);
+    }
+  }
+
+  async #insertLater(run: InsertRun, feed: RowFeed, first: number, pending: Promise<void>): Promise<void> {
+    await pending;
+    for (let i = first; i < feed.count; i++) {
+      const written = this.#insertOne(run, feed, i);
+      if (written !== undefined) await written;
+      const pause = run.session.pause();
+      if (pause !== undefined) await pause;
+    }
+  }
+
+  #insertOne(run: InsertRun, feed: RowFeed, at: number): ValueOrPromise<void> {
+    const input = feed.input(at, run.session.evaluation);
+    const draft = this.#makeRow(run, run.session, feed.items(at), input);
+    if (isPromise(draft)) return draft.then((late) => late && this.#insertDraft(run, late, input));
+    return draft && this.#insertDraft(run, draft, input);
+  }
+
+  #insertDraft(run: InsertRun, draft: DraftRow, input: readonly Datum[] | undefined): ValueOrPromise<void> {
+    const row = this.#assignIds(run, draft);
+    if (isPromise(row)) return row.then((late) => late && this.#write(run, late, input));
+    return row && this.#write(run, row, input);
+  }
+
+  /** Reading a row of a file may assign user variables, so it cannot be done twice. */
+  #locksAhead({ session, claimsAtCommit, evaluateSubquery }: InsertRun): boolean {
+    const { source, rowCount, table } = this.#bound;
+    if (claimsAtCommit || evaluateSubquery !== undefined || (source === undefined && rowCount === 0)) return false;
+    // A volatile function may wait, and must not do so with the keys of later rows locked.
+    if (this.#onDuplicate.some(({ isVolatile }) => isVolatile === true)) return false;
+    if (!mayLockAhead(session, this.#changer) || this.#ascendingKeys !== undefined) return false;
+    return (
+      this.#sets.length === 0 &&
+      !this.#computed.some(({ offset }) => hasExpressionDefault(assignedColumn(table, offset)))
+    );
+  }
+
+  #insertLockingAhead(run: InsertRun, feed: RowFeed): Promise<void> {
+    const { replace, ignore, table } = this.#bound;
+    const changesKeys = table.indexes.some(
+      ({ unique, columns }) => unique && columns.some(({ columnOffset }) => this.#updatedOffsets.has(columnOffset)),
+    );
+    const update = changesKeys ? 'replace' : 'update';
+    const onDuplicate = replace ? 'replace' : this.#onDuplicate.length > 0 ? update : ignore ? 'skip' : 'fail';
+    return forEachLockingAhead(run.session, feed.count, {
+      // The first row sets the transaction's primary key and the first generated id.
+      lock: async (from, end) =>
+        from === 0 ? 1 : lockNewRows(run.session, this.#changer, this.#predictRows(run, feed, from, end), onDuplicate),
+      process: (at) => chain(this.#insertOne(run, feed, at), () => run.session.pause()),
+    });
+  }
+
+  /** Builds the leading rows without any effect. It stops at a row that has a volatile value or an error. */
+  #predictRows(
+    { session, ids, records }: InsertRun,
+    feed: RowFeed,
+    from: number,
+    end: number,
+  ): readonly PredictedRow[] {
+    const quiet = { evaluation: withoutWarnings(session.evaluation) };
+    let generated = 0;
+    return predictLeading(from, end, (at) => {
+      const items = feed.items(at, true);
+      if (items.some(({ isVolatile }) => isVolatile === true)) return undefined;
+      const number = records + 1 + at - from;
+      const values = this.#changer.rules.initial.slice();
+      const given = this.#fill(quiet, values, items, feed.input(at, quiet.evaluation) ?? values, number);
+      for (const { offset, value } of this.#computed) values[offset] = value(values, quiet.evaluation, number);
+      this.#complete(quiet, values, number);
+      const id = this.#idOffset < 0 ? null : ids.predict(given, generated + 1);
+      if (id === undefined) return undefined;
+      const guessed = id === given ? -1 : this.#idOffset;
+      if (guessed >= 0) {
+        values[guessed] = id;
+        generated++;
+      }
+      const handle = this.#changer.handleOf(session, values, 0n);
+      return { ...this.#changer.writer.encode(session, { handle, values }), guessed };
+    });
+  }
+
+  #locksInBatches({ session, claimsAtCommit, evaluateSubquery }: InsertRun): boolean {
+    if (evaluateSubquery !== undefined) return false;
+    const { source, rowCount, replace } = this.#bound;
+    // LOAD DATA … IGNORE rarely meets a duplicate, so it uses batched locking, too.
+    const isFile = source === undefined && rowCount === 0;
+    const expectsFreeKeys = isFile ? !replace : !this.#handlesDuplicates();
+    return !claimsAtCommit && expectsFreeKeys && this.#changer.needsOnlyKeys(session);
+  }
+
+  async #insertInBatches(run: InsertRun, feed: RowFeed): Promise<void> {
+    for (let first = 0; first < feed.count; first += ROWS_AHEAD) {
+      run.session.evaluation.checkInterrupted();
+      await run.session.evaluation.yieldIfDue?.();
+      const warnings: (() => void)[] = [];
+      const evaluation = deriveEvaluation(run.session.evaluation, { defer: (report) => warnings.push(report) });
+      const batch: RowBatch = { evaluation, rows: [], warnings };
+      let failure: { readonly error: unknown } | undefined;
+      try {
+        for (let i = first; i < Math.min(feed.count, first + ROWS_AHEAD); i++) {
+          const added = this.#addToBatch(run, batch, feed, i);
+          if (added !== undefined) await added;
+        }
+      } catch (error) {
+        failure = { error };
+      }
+      // A duplicate among the earlier rows is reported before the error of the row that could not be built.
+      await this.#writeBatch(run, batch.rows);
+      reportAll(warnings);
+      if (failure !== undefined) throw failure.error;
+    }
+  }
+
+  #addToBatch(run: InsertRun, batch: RowBatch, feed: RowFeed, at: number): ValueOrPromise<void> {
+    return chain(this.#makeRow(run, batch, feed.items(at), feed.input(at, batch.evaluation)), (draft) => {
+      if (draft === undefined) return;
+      return chain(this.#assignIds(run, draft), (row) => {
+        if (row === undefined) return;
+        batch.rows.push({ draft, row, rewindIds: run.ids.savepoint(), warnings: batch.warnings.splice(0) });
+        run.ids.kept();
+      });
+    });
+  }
+
+  async #writeBatch(run: InsertRun, batch: readonly BatchedRow[]): Promise<void> {
+    const { writer } = this.#changer;
+    const rows = batch.map(({ row }) => row);
+    // `isAbove` has to see every key, so the filter must not stop early.
+    const areAscending = rows.filter((row) => this.#isAboveAll(row)).length === rows.length;
+    const locked = areAscending ? rows.length : await writer.claimAhead(run.session, rows);
+    for (const { row, warnings } of batch.slice(0, locked)) {
+      reportAll(warnings);
+      writer.put(run.session, row);
+    }
+    run.copied += locked;
+    run.added += locked;
+    const [next, ...others] = batch.slice(locked);
+    if (next === undefined) return;
+    // The remaining rows go one by one and get their ids again, so that a rejected row leaves no gap.
+    next.rewindIds();
+    reportAll(next.warnings);
+    await this.#write(run, next.row, undefined);
+    for (const { draft, warnings } of others) {
+      reportAll(warnings);
+      await this.#insertDraft(run, draft, undefined);
+    }
+  }
+
+  #isAboveAll({ handle }: NewRow): boolean {
+    return this.#ascendingKeys?.isAbove(this.#changer.writer.codec.recordKey(handle)) === true;
+  }
+
+  /* ---------------------------------------------------------------- building rows */
+
+  /** Builds a row. Returns undefined if IGNORE skips it. */
+  #makeRow(
+    run: InsertRun,
+    session: Evaluating,
+    items: readonly AssignedValue[],
+    input: readonly Datum[] | undefined,
+  ): ValueOrPromise<DraftRow | undefined> {
+    const number = ++run.records;
+    const values = this.#changer.rules.initial.slice();
+    if (run.evaluateSubquery !== undefined) {
+      const filled = this.#fillWithSubqueries(run, values, items, input ?? values, number);
+      return filled.then((given) => this.#addDefaults(run, session, values, given, number));
+    }
+    return this.#addDefaults(run, session, values, this.#fill(session, values, items, input ?? values, number), number);
+  }
+
+  #addDefaults(
+    run: InsertRun,
+    session: Evaluating,
+    values: Datum[],
+    given: Datum | undefined,
+    number: number,
+  ): ValueOrPromise<DraftRow | undefined> {
+    // A missing required column is reported only once per statement.
+    const isTriggered = this.#changer.triggers.hasBefore('INSERT');
+    if (isTriggered) for (const { offset } of this.#required) values[offset] = null;
+    else if (number === 1)
+      for (const { offset, value } of this.#required) values[offset] = value(values, session.evaluation, 1);
+    for (const { offset, value } of this.#computed) values[offset] = value(values, session.evaluation, number);
+    if (isTriggered) return this.#makeTriggered(run, values, given, number);
+    return this.#finishRow(run, session, values, given, number);
+  }
+
+  /** Runs the BEFORE INSERT triggers. They see 0 for an id that has not been generated yet. */
+  #makeTriggered(
+    run: InsertRun,
+    values: Datum[],
+    given: Datum | undefined,
+    number: number,
+  ): ValueOrPromise<DraftRow | undefined> {
+    const { session } = run;
+    const at = this.#idOffset;
+    const before = at < 0 ? null : (values[at] as Datum);
+    if (at >= 0 && before === null) values[at] = 0;
+    this.#changer.showGenerated(session, values, number);
+    return chain(this.#changer.triggers.before(session, 'INSERT', undefined, values), () => {
+      // A trigger may supply a value that the statement omitted.
+      for (const { offset, value } of this.#required) {
+        if (values[offset] === null) values[offset] = value(values, session.evaluation, number);
+      }
+      checkNulls(this.#bound.table, values);
+      const id = at < 0 ? undefined : values[at];
+      if (at < 0 || id === (before ?? 0)) {
+        if (at >= 0) values[at] = before;
+        return this.#finishRow(run, session, values, given, number);
+      }
+      return this.#finishRow(run, session, values, id, number);
+    });
+  }
+
+  #finishRow(
+    run: InsertRun,
+    session: Evaluating,
+    values: Datum[],
+    given: Datum | undefined,
+    number: number,
+  ): ValueOrPromise<DraftRow | undefined> {
+    // Checks come first: a row that fails them takes no AUTO_INCREMENT value.
+    try {
+      this.#complete(session, values, number);
+    } catch (error) {
+      if (!(error instanceof RowSkipped)) throw error;
+      run.omitted++;
+      return undefined;
+    }
+    return { values, givenId: given };
+  }
+
+  #complete(session: Evaluating, values: Datum[], number: number): void {
+    if (this.#isSupplied === undefined) this.#changer.complete(session, values, number);
+    else finishCopiedRow(this.#changer.rules, values, this.#isSupplied, session.evaluation, number);
+  }
+
+  #assignIds(run: InsertRun, { values, givenId }: DraftRow): ValueOrPromise<NewRow | undefined> {
+    const settled = this.#idSource === undefined ? undefined : run.ids.settle(values, givenId);
+    return isPromise(settled) ? settled.then(() => this.#encode(run, values)) : this.#encode(run, values);
+  }
+
+  /** Assigns the given values. Returns the value given to the AUTO_INCREMENT column. */
+  #fill(
+    session: Evaluating,
+    values: Datum[],
+    items: readonly AssignedValue[],
+    input: readonly Datum[],
+    number: number,
+  ): Datum | undefined {
+    const { offsets } = this.#bound;
+    let given: Datum | undefined;
+    for (let i = 0; i < items.length; i++) {
+      const offset = offsets[i] as number;
+      const value = this.#assign(session, values, offset, items[i] as AssignedValue, input, number);
+      if (offset === this.#idOffset) given = value;
+    }
+    for (const set of this.#sets) {
+      const value = this.#assign(session, values, set.offset, set, values, number);
+      if (set.offset === this.#idOffset) given = value;
+    }
+    return given;
+  }
+
+  /** Like `#fill`, for a statement in which some values are queries of their own. */
+  async #fillWithSubqueries(
+    { session, evaluateSubquery }: InsertRun,
+    values: Datum[],
+    items: readonly AssignedValue[],
+    input: readonly Datum[],
+    number: number,
+  ): Promise<Datum | undefined> {
+    let given: Datum | undefined;
+    const assign = (offset: number, item: AssignedValue, row: readonly Datum[]): void => {
+      const value = this.#assign(session, values, offset, item, row, number);
+      if (offset === this.#idOffset) given = value;
+    };
+    const { offsets } = this.#bound;
+    await assignInOrder(items, input, evaluateSubquery, (item, i) => assign(offsets[i] as number, item, input));
+    await assignInOrder(this.#sets, values, evaluateSubquery, (set) => assign(set.offset, set, values));
+    return given;
+  }
+
+  #assign(
+    { evaluation }: Evaluating,
+    values: Datum[],
+    offset: number,
+    item: AssignedValue,
+    input: readonly Datum[],
+    number: number,
+  ): Datum {
+    const { rules } = this.#changer;
+    if (item.value === undefined) {
+      values[offset] = (rules.defaults[offset] as RowValue)(values, evaluation, number);
+      return values[offset];
+    }
+    const value = item.value(input, evaluation);
+    if (value === null && (offset === this.#idOffset || this.#changer.triggers.hasBefore('INSERT'))) {
+      values[offset] = null;
+      return null;
+    }
+    if (value === undefined) {
+      reportDataError(evaluation, sqlErrors.warnTooFewRecords(number));
+      values[offset] = (rules.missing[offset] as RowValue)(values, evaluation, number);
+    } else {
+      values[offset] = item.assign(evaluation, value, number);
+    }
+    return values[offset];
+  }
+
+  #encode(run: InsertRun, values: Datum[]): ValueOrPromise<NewRow | undefined> {
+    const { table } = this.#bound;
+    const encode = (rowId: bigint): NewRow | undefined =>
+      this.#place(run, values, shardedRowId(table, rowId, run.session.transaction.startTs));
+    if (table.pkIsHandle || table.isCommonHandle) return encode(0n);
+    const rowId = this.#catalog.ids.allocate(this.#rowIdKey);
+    return isPromise(rowId) ? rowId.then(encode) : encode(rowId);
+  }
+
+  /** Encodes the row. Returns undefined if it fits no partition and IGNORE skips it. */
+  #place(run: InsertRun, values: Datum[], rowId: bigint): NewRow | undefined {
+    const { session } = run;
+    try {
+      return this.#changer.writer.encode(session, { handle: this.#changer.handleOf(session, values, rowId), values });
+    } catch (error) {
+      if (!this.#bound.ignore || !(error instanceof SqlError) || !isIgnorable(error)) throw error;
+      session.evaluation.warnError(error);
+      run.ids.refused();
+      return undefined;
+    }
+  }
+
+  /* ---------------------------------------------------------------- writing rows */
+
+  /** Returns whether duplicate keys are handled by REPLACE, IGNORE or ON DUPLICATE KEY UPDATE. */
+  #handlesDuplicates(): boolean {
+    const { replace, ignore } = this.#bound;
+    return replace || ignore || this.#onDuplicate.length > 0;
+  }
+
+  #write(run: InsertRun, row: NewRow, input: readonly Datum[] | undefined): ValueOrPromise<void> {
+    if (run.claimsAtCommit) {
+      this.#changer.writer.putUnclaimed(run.session, row);
+      return this.#added(run);
+    }
+    if (this.#isAboveAll(row)) {
+      return chain(this.#changer.insertClaimed(run.session, row), () => this.#added(run));
+    }
+    if (this.#handlesDuplicates()) return this.#writeOver(run, row, input);
+    const pending = this.#changer.insert(run.session, row);
+    return isPromise(pending) ? pending.then(() => this.#added(run)) : this.#added(run);
+  }
+
+  #added(run: InsertRun): void {
+    run.copied++;
+    run.added++;
+    run.ids.kept();
+  }
+
+  /** Writes a row with duplicate-key handling: IGNORE, REPLACE or ON DUPLICATE KEY UPDATE. */
+  async #writeOver(run: InsertRun, row: NewRow, input: readonly Datum[] | undefined): Promise<void> {
+    const { session } = run;
+    const { ignore, replace } = this.#bound;
+    let mark = ignore ? session.transaction.checkpoint() : undefined;
+    const afterTriggers = (): void => {
+      if (mark !== undefined) mark = session.transaction.checkpoint();
+    };
+    try {
+      const conflicts = await this.#changer.writer.conflicts(session, row, {
+        all: replace,
+        isKept: !replace && this.#onDuplicate.length === 0,
+      });
+      const [first] = conflicts;
+      if (first === undefined) {
+        await this.#changer.insertClaimed(session, row);
+        this.#added(run);
+      } else if (this.#onDuplicate.length > 0) await this.#updateExisting(run, first, row, input, afterTriggers);
+      else if (replace) await this.#replaceExisting(run, conflicts, row);
+      else throw first.error();
+    } catch (error) {
+      if (mark === undefined || !isIgnorable(error)) throw error;
+      session.transaction.rollbackTo(mark);
+      run.ids.refused();
+      if (error instanceof SqlError) session.evaluation.warnError(error);
+    }
+  }
+
+  async #replaceExisting(run: InsertRun, conflicts: readonly Conflict[], row: NewRow): Promise<void> {
+    const { session } = run;
+    const { writer } = this.#changer;
+    let deleted = 0;
+    const isWithoutChildren = this.#changer.isWithoutChildren(session);
+    const handles = new Set<Handle>();
+    for (const conflict of conflicts) {
+      const { handle, isLast } = conflict;
+      if (handles.has(handle)) continue;
+      handles.add(handle);
+      const existing = await writer.readConflict(session, conflict);
+      if (existing === undefined) continue;
+      // If the conflict is on the last unique key, MySQL turns REPLACE into an update, which compares the rows and logs
+      // one change.
+      const isUpdate = isLast && isWithoutChildren && !this.#changer.triggers.has('DELETE');
+      if (isUpdate && isSameRow(existing.values, row.values)) {
+        run.copied++;
+        run.ids.kept();
+        return;
+      }
+      await this.#changer.remove(session, [existing]);
+      if (isUpdate) session.repeatOrder();
+      deleted++;
+    }
+    await this.#changer.insertClaimed(session, row);
+    run.deleted += deleted;
+    run.added -= deleted;
+    this.#added(run);
+  }
+
+  async #updateExisting(
+    run: InsertRun,
+    conflict: Conflict,
+    wanted: StoredRow,
+    input: readonly Datum[] | undefined,
+    afterTriggers: () => void,
+  ): Promise<void> {
+    const { session, records: number } = run;
+    const before = await this.#changer.writer.readConflict(session, conflict, session.locks.readsMore);
+    if (before === undefined) return;
+    const values = before.values.slice();
+    const both = [...values, ...wanted.values, ...(input?.slice(this.#bound.offsets.length) ?? [])];
+    if (run.touched === 0)
+      for (const slot of this.#bound.atFirstDuplicate ?? []) await run.evaluateSubquery?.(slot, both);
+    for (const { offset, value, assign, subquery } of this.#onDuplicate) {
+      if (subquery !== undefined) await run.evaluateSubquery?.(subquery, both);
+      const given = value?.(both, session.evaluation) ?? null;
+      if (value === undefined) {
+        values[offset] = (this.#changer.rules.defaults[offset] as RowValue)(values, session.evaluation, number);
+      } else {
+        // NULL for an AUTO_INCREMENT column is not an error here, but does not generate an id either.
+        values[offset] = given === null && offset === this.#idOffset ? 0 : assign(session.evaluation, given, number);
+      }
+      both[offset] = values[offset] as Datum;
+    }
+    run.touched++;
+    const isChanged = await this.#changer.update(session, before, values, this.#updatedOffsets, number, afterTriggers);
+    run.ids.updatedInstead();
+    if (!isChanged) return;
+    run.copied++;
+    run.updated++;
+    run.ids.changed(values[this.#idOffset] ?? null);
+  }
+}
+
+function reportAll(warnings: readonly (() => void)[]): void {
+  for (const report of warnings) report();
+}

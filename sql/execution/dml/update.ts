@@ -1,0 +1,359 @@
+/**
+ * Executes UPDATE. It reads and locks the rows, and changes them one by one. If a change could affect which rows are
+ * read later, all rows are read before the first is changed. An assignment in SET sees the values of the assignments
+ * before it. In a multi-table UPDATE, that holds only for the columns of the first table.
+ */
+
+import type { Key } from '../../../base/index.ts';
+import { chain, isPromise, type ValueOrPromise } from '../../../base/index.ts';
+import { type Batch, countWarnings, type Datum, ignoring, mayTakeLong, SqlError } from '../../../engine/index.ts';
+import type { BoundTarget, BoundUpdate } from '../../planning/binder/bind-write.ts';
+import { rowBinder } from '../../planning/binder/table-expression.ts';
+import { positionsOf } from '../../planning/optimizer/resolve.ts';
+import { forEachLockingAhead, keysOfChange, MIN_ROWS_AHEAD, mayLockAhead } from '../../schema/table/lock-ahead.ts';
+import { RowChangers } from '../../schema/table/row-changer.ts';
+import type { StoredRow } from '../../schema/table/stored-row.ts';
+import type { RowValue } from '../../schema/table/table-rules.ts';
+import { WriteSession } from '../../schema/table/write-session.ts';
+import type { StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
+import { compilePlan } from '../executor/compile-plan.ts';
+import {
+  countReads,
+  type ExecutionContext,
+  locksOf,
+  locksOneRow,
+  type OperatorFactory,
+  withEvaluation,
+} from '../executor/execution-context.ts';
+import { type CompiledInitialSubquery, compileInitial, openWriting } from '../executor/initial-subqueries.ts';
+import { predictLeading, withoutWarnings } from '../executor/prediction.ts';
+import { type EvaluateForRow, RowSubqueries } from '../executor/row-subqueries.ts';
+import { readsWholeTable } from '../executor/select-plan.ts';
+import { type AssignedValue, assignedColumn, assignedValue, assignInOrder } from './assigned-value.ts';
+import type { CatalogOf } from './guarded-write.ts';
+import { afterReading, allRows, eachBatch, mayChangeWhileRead, type Row, rowsOf } from './source-rows.ts';
+import { TargetRows } from './target-rows.ts';
+import { isIgnorable, okOutcome } from './write-outcome.ts';
+
+export { bindUpdateStatement as bindUpdate } from '../../planning/binder/bind-write.ts';
+
+const NO_VALUES: readonly Datum[] = [];
+
+interface Assignment extends AssignedValue {
+  readonly offset: number;
+  readonly position: number;
+}
+
+interface Target {
+  readonly rows: TargetRows;
+  readonly assignments: readonly Assignment[];
+  readonly assigned: ReadonlySet<number>;
+}
+
+export class UpdatePlan {
+  readonly readsWholeTable: boolean;
+  readonly #bound: BoundUpdate;
+  readonly #source: OperatorFactory;
+  readonly #initial: readonly CompiledInitialSubquery[];
+  readonly #rowSubqueries: RowSubqueries;
+  readonly #tableReads: number;
+  /** See `openExecution`. */
+  readonly #readsByKeyLocks: boolean;
+  readonly #targets: readonly Target[];
+  /** There are several assignments, and later ones must see the first table's new values. */
+  readonly #showsChanges: boolean;
+  readonly #isNamedTwice: boolean;
+  /** The change of a row involves no other row. */
+  readonly #needsOnlyRows: boolean;
+  readonly #isSlow: boolean;
+  /** A batch may be changed before the next is read, provided that there are no triggers or cascades. */
+  readonly #changesWhileReading: boolean;
+
+  constructor(bound: BoundUpdate, catalogOf: CatalogOf) {
+    this.readsWholeTable = readsWholeTable(bound.plan.plan);
+    const { environment } = bound.context;
+    const changers = new RowChangers(environment.catalog, catalogOf, rowBinder(environment));
+    this.#bound = bound;
+    this.#source = compilePlan(bound.plan.plan);
+    this.#initial = compileInitial(bound.plan.initial);
+    this.#rowSubqueries = new RowSubqueries(this.#initial);
+    this.#tableReads = countReads(bound.plan);
+    this.#targets = bound.targets.map((target, i) => {
+      const assignments = assignmentsOf(bound, target, i);
+      const assigned = new Set(assignments.map(({ offset }) => offset));
+      return { rows: new TargetRows(target, bound.targets, changers), assignments, assigned };
+    });
+    const [first, ...others] = bound.targets;
+    this.#isNamedTwice = others.some(({ table }) => table.id === first?.table.id);
+    this.#isSlow = bound.assignments.some(({ value }) => value !== undefined && mayTakeLong(value));
+    this.#showsChanges = bound.assignments.length > 1 && !this.#isNamedTwice;
+    this.#needsOnlyRows = this.#targets.every((each) => each.rows.changer.needsOnlyRow(changedColumns(each)));
+    this.#readsByKeyLocks = this.#needsOnlyRows && locksOneRow(bound.plan);
+    const [target] = this.#targets;
+    this.#changesWhileReading =
+      this.#targets.length === 1 && target !== undefined && mayChangeWhileRead(bound.plan.plan, changedColumns(target));
+  }
+
+  execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
+    const opened = openWriting(
+      statement,
+      this.#bound.plan.slotCount,
+      this.#initial,
+      this.#tableReads,
+      this.#bound.plan.plan,
+      this.#readsByKeyLocks,
+    );
+    return chain(opened, (context) => this.#read(statement, context));
+  }
+
+  #read(statement: StatementContext, context: ExecutionContext): ValueOrPromise<StatementOutcome> {
+    const base = this.#bound.ignore ? ignoring(context.evaluation) : context.evaluation;
+    const { evaluation, count } = countWarnings(base);
+    const session = new WriteSession(statement, evaluation, locksOf(context));
+    for (const { rows, assigned } of this.#targets) if (assigned.size > 0) session.gives(rows.changer.table, assigned);
+    const idChanges = evaluation.session.lastInsertIdChanges;
+    const execution = withEvaluation(context, evaluation);
+    const evaluateSubquery = this.#rowSubqueries.isEmpty
+      ? undefined
+      : this.#rowSubqueries.evaluator(execution, positionsOf(this.#bound.plan.plan.columns));
+    const run: UpdateRun = {
+      session,
+      evaluateSubquery,
+      idChanges,
+      matched: 0,
+      changed: 0,
+      before: 0,
+      seen: new Map(),
+      warnings: count,
+    };
+    const source = this.#source(execution);
+    const isStreamed = this.#changesWhileReading && this.#targets[0]?.rows.changer.changesAlone(session) === true;
+    const updateBatch = (batch: Batch): ValueOrPromise<void> => this.#updateAll(run, rowsOf(batch));
+    const done = isStreamed
+      ? eachBatch(source, evaluation, updateBatch)
+      : this.#targets.length === 1
+        ? afterReading(source, evaluation, (held) => eachBatch(held.reader(), evaluation, updateBatch))
+        : chain(allRows(source, evaluation), (rows) => this.#updateAll(run, rows));
+    return chain(done, () => this.#outcome(run));
+  }
+
+  #outcome({ session, matched, changed, idChanges, warnings }: UpdateRun): StatementOutcome {
+    const { session: functions } = session.evaluation;
+    return okOutcome({
+      affectedRows: this.#bound.context.environment.countFoundRows ? matched : changed,
+      // The value of LAST_INSERT_ID(n) is also sent to the client.
+      lastInsertId: functions.lastInsertIdChanges === idChanges ? 0 : functions.lastInsertId(),
+      info: `Rows matched: ${matched}  Changed: ${changed}  Warnings: ${warnings()}`,
+    });
+  }
+
+  /** Updates the rows. It stays synchronous until a row has to wait or the statement must yield. */
+  #updateAll(run: UpdateRun, rows: readonly Row[]): ValueOrPromise<void> {
+    if (rows.length >= MIN_ROWS_AHEAD && this.#locksAhead(run)) return this.#updateLockingAhead(run, rows);
+    for (let t = 0; t < this.#targets.length; t++) {
+      for (let i = -1; i < rows.length; i++) {
+        const pending = this.#step(run, rows, t, i);
+        if (pending !== undefined) return this.#updateLater(run, rows, t, i, pending);
+      }
+    }
+    run.before += rows.length;
+  }
+
+  async #updateLater(
+    run: UpdateRun,
+    rows: readonly Row[],
+    target: number,
+    row: number,
+    pending: Promise<void>,
+  ): Promise<void> {
+    await pending;
+    let i = row + 1;
+    for (let t = target; t < this.#targets.length; t++) {
+      for (; i < rows.length; i++) {
+        const waits = this.#step(run, rows, t, i);
+        if (waits !== undefined) await waits;
+      }
+      i = -1;
+    }
+    run.before += rows.length;
+  }
+
+  /** Returns whether the rows take and give up unique keys that can be predicted. */
+  #locksAhead({ session, evaluateSubquery }: UpdateRun): boolean {
+    const [target] = this.#targets;
+    if (target === undefined || this.#targets.length > 1 || evaluateSubquery !== undefined) return false;
+    const { changer } = target.rows;
+    if (!mayLockAhead(session, changer) || target.assignments.some(({ isVolatile }) => isVolatile === true))
+      return false;
+    const changed = changedColumns(target);
+    return changer.table.indexes.some(
+      ({ unique, columns }) => unique && columns.some(({ columnOffset }) => changed.has(columnOffset)),
+    );
+  }
+
+  async #updateLockingAhead(run: UpdateRun, rows: readonly Row[]): Promise<void> {
+    const { session } = run;
+    const target = this.#targets[0] as Target;
+    const { changer } = target.rows;
+    const evaluation = withoutWarnings(session.evaluation);
+    const changedKeys = (at: number): readonly Key[] => {
+      const input = (rows[at] as Row).slice();
+      const row = target.rows.find(session, input);
+      if (row === undefined) return [];
+      const values = row.values.slice();
+      for (const { offset, position, value, assign } of target.assignments) {
+        values[offset] =
+          value === undefined
+            ? (changer.rules.defaults[offset] as RowValue)(values, evaluation, 1)
+            : assign(evaluation, value(input, evaluation) ?? null, 1);
+        if (position >= 0) input[position] = values[offset];
+      }
+      changer.complete({ evaluation }, values, 1);
+      return keysOfChange(session, changer.writer, row, values);
+    };
+    await this.#step(run, rows, 0, -1);
+    await forEachLockingAhead(session, rows.length, {
+      lock: async (from, end) => {
+        const keys = predictLeading(from, end, changedKeys);
+        await session.locks.lockAhead(keys.flat());
+        return keys.length;
+      },
+      process: (at) => this.#step(run, rows, 0, at),
+    });
+    run.before += rows.length;
+  }
+
+  /** Processes row `i` of target `t`. An `i` of −1 starts the target. */
+  #step(run: UpdateRun, rows: readonly Row[], t: number, i: number): Promise<void> | undefined {
+    const target = this.#targets[t] as Target;
+    if (i < 0) {
+      if (t > 0) run.seen.clear();
+      if (this.#needsOnlyRows) return undefined;
+      const locked = target.rows.changer.rowsAreLocked(run.session);
+      return isPromise(locked) ? locked : undefined;
+    }
+    const changed = this.#updateOne(run, target, rows[i] as Row, run.before + i + 1);
+    if (isPromise(changed)) {
+      return changed.then((isChanged) => {
+        if (isChanged) run.changed++;
+        return run.session.pause(this.#isSlow);
+      });
+    }
+    if (changed) run.changed++;
+    return run.session.pause(this.#isSlow);
+  }
+
+  #updateOne(run: UpdateRun, target: Target, input: Row, number: number): ValueOrPromise<boolean> {
+    const { session } = run;
+    const row = target.rows.find(session, input);
+    if (row === undefined) return false;
+    const known = this.#changesWhileReading ? undefined : run.seen.get(row.handle);
+    if (known !== undefined) {
+      if (this.#isSeenByOthers(target)) target.rows.show(input, known);
+      return false;
+    }
+    const values = row.values.slice();
+    // A single streamed scan never returns a row twice, so it needs no tracking.
+    if (!this.#changesWhileReading) run.seen.set(row.handle, this.#isSeenByOthers(target) ? values : NO_VALUES);
+    run.matched++;
+    const changed = this.#bound.ignore
+      ? this.#tryUpdate(run, target, input, row, values, number)
+      : this.#updateRow(run, target, input, row, values, number);
+    if (!this.#isSeenByOthers(target)) return changed;
+    return chain(changed, (isChanged) => {
+      target.rows.show(input, values);
+      return isChanged;
+    });
+  }
+
+  #isSeenByOthers(target: Target): boolean {
+    return this.#targets.length > 1 && target === this.#targets[0] && !this.#isNamedTwice;
+  }
+
+  /** Updates a row under IGNORE. On an ignorable error, the row and its cascades are rolled back, but not its BEFORE triggers. */
+  async #tryUpdate(
+    run: UpdateRun,
+    target: Target,
+    input: readonly Datum[],
+    row: StoredRow,
+    values: Datum[],
+    number: number,
+  ): Promise<boolean> {
+    const { session } = run;
+    let mark = session.transaction.checkpoint();
+    const afterTriggers = (): void => {
+      mark = session.transaction.checkpoint();
+    };
+    try {
+      return await this.#updateRow(run, target, input, row, values, number, afterTriggers);
+    } catch (error) {
+      if (!isIgnorable(error)) throw error;
+      session.transaction.rollbackTo(mark);
+      for (const [offset, value] of row.values.entries()) values[offset] = value;
+      if (error instanceof SqlError) session.evaluation.warnError(error);
+      return false;
+    }
+  }
+
+  #updateRow(
+    { session, evaluateSubquery }: UpdateRun,
+    target: Target,
+    input: readonly Datum[],
+    row: StoredRow,
+    values: Datum[],
+    number: number,
+    afterTriggers?: () => void,
+  ): ValueOrPromise<boolean> {
+    const { evaluation } = session;
+    const { assignments, assigned } = target;
+    const { changer } = target.rows;
+    const seen = this.#showsChanges && target === this.#targets[0] ? input.slice() : input;
+    const assignOne = ({ offset, position, value, assign }: Assignment): void => {
+      const given = value?.(seen, evaluation) ?? null;
+      const next =
+        value === undefined
+          ? (changer.rules.defaults[offset] as RowValue)(values, evaluation, number)
+          : // A BEFORE trigger may still replace NULL in a NOT NULL column.
+            given === null && changer.triggers.hasBefore('UPDATE')
+            ? null
+            : assign(evaluation, given, number);
+      values[offset] = next;
+      if (seen !== input && position >= 0) (seen as Datum[])[position] = next;
+    };
+    if (evaluateSubquery !== undefined) {
+      const done = assignInOrder(assignments, seen, evaluateSubquery, assignOne);
+      return done.then(() => changer.update(session, row, values, assigned, number, afterTriggers));
+    }
+    for (const assignment of assignments) assignOne(assignment);
+    return changer.update(session, row, values, assigned, number, afterTriggers);
+  }
+}
+
+function assignmentsOf({ assignments }: BoundUpdate, target: BoundTarget, index: number): readonly Assignment[] {
+  return assignments
+    .filter((assignment) => assignment.target === index)
+    .map(({ offset, value }) => ({
+      offset,
+      position: target.positions[offset] ?? -1,
+      ...assignedValue(value, assignedColumn(target.table, offset), new Map(), false),
+    }));
+}
+
+/** Returns the columns that may change: assigned, generated and ON UPDATE columns. */
+function changedColumns({ rows, assigned }: Target): ReadonlySet<number> {
+  const { generated, onUpdateNow } = rows.changer.rules;
+  return new Set([...assigned, ...[...generated, ...onUpdateNow].map(({ offset }) => offset)]);
+}
+
+interface UpdateRun {
+  readonly session: WriteSession;
+  readonly evaluateSubquery: EvaluateForRow | undefined;
+  readonly idChanges: number;
+  /** The number of rows in earlier batches. */
+  before: number;
+  /** The current table's processed rows by old handle, with their new values if later tables need them. */
+  readonly seen: Map<string, readonly Datum[]>;
+  readonly warnings: () => number;
+  matched: number;
+  changed: number;
+}

@@ -1,0 +1,44 @@
+/**
+ * Collects the rows that one transaction wrote to a new table, in write order. The binlog needs this because it would
+ * otherwise log a new table's rows in key order.
+ */
+
+import type { Key } from '../../../base/index.ts';
+import { recordRange, type TableInfo } from '../../../engine/index.ts';
+import type { StatementOrder, Transaction } from '../../../tikv-lite/index.ts';
+import { binlogNotesOf, decodeBinlogNote, placeOfBinlogNote } from '../../schema/catalog/binlog-records.ts';
+
+export interface WrittenRow {
+  readonly order: StatementOrder;
+  readonly key: Key;
+  /** Undefined if the row was deleted again. */
+  readonly value: Uint8Array | undefined;
+}
+
+/** The size limit, because the rows are stored a second time with the DDL. Larger tables are logged in key order. */
+const MAX_BYTES = 16 << 20;
+const ROW_BYTES = 128;
+
+/** Returns undefined if key order equals write order, or if the rows are too large. */
+export function writtenRows(transaction: Transaction, table: TableInfo): readonly WrittenRow[] | undefined {
+  const rows: WrittenRow[] = [];
+  let bytes = 0;
+  let isByKey = true;
+  let last: StatementOrder = 0;
+  for (const [key, { value, order = 0 }] of transaction.writes?.(recordRange(table.id)) ?? []) {
+    isByKey &&= order > last && value !== null;
+    last = order;
+    bytes += ROW_BYTES + key.length + (value?.length ?? 0);
+    if (bytes > MAX_BYTES) return undefined;
+    rows.push({ order, key, value: value ?? undefined });
+  }
+  for (const [key, { value }] of transaction.writes?.(binlogNotesOf(transaction.startTs)) ?? []) {
+    const note = value === null ? undefined : decodeBinlogNote(key, value);
+    if (note?.kind !== 'image') continue;
+    isByKey = false;
+    bytes += ROW_BYTES + note.key.length + (note.value?.length ?? 0);
+    if (bytes > MAX_BYTES) return undefined;
+    rows.push({ order: placeOfBinlogNote(key)?.order ?? 0, key: note.key, value: note.value });
+  }
+  return isByKey ? undefined : rows;
+}

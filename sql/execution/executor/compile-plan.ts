@@ -1,0 +1,398 @@
+/**
+ * Compiles physical plans to operators. A plan is compiled once into closures, ranges and decoders, and each execution
+ * creates its operators from those. Per-execution state lives in the ExecutionContext.
+ */
+
+import { defined } from '../../../base/index.ts';
+import {
+  Apply,
+  type CompiledExpression,
+  compileAggregate,
+  compileConjunction,
+  compileExpression,
+  compileJsonTable,
+  countWarnings,
+  type Datum,
+  Distinct,
+  type Expression,
+  type FieldType,
+  Filter,
+  type FoundRows,
+  HashAggregation,
+  JsonTable,
+  Limit,
+  type Operator,
+  Projection,
+  RecursiveUnion,
+  RowBound,
+  RowByRow,
+  SetOperation,
+  Sort,
+  Spool,
+  StreamingAggregation,
+  sqlErrors,
+  TopN,
+  UnionAll,
+  Values,
+} from '../../../engine/index.ts';
+import type { CteDefinition, FoundRowsOf, SortItem } from '../../planning/plan/logical-plan.ts';
+import type {
+  PhysicalApply,
+  PhysicalHashJoin,
+  PhysicalLoopJoin,
+  PhysicalPlan,
+  PhysicalScan,
+} from '../../planning/plan/physical-plan.ts';
+import { pastReaderOf } from '../../schema/catalog/past-schema.ts';
+import { compileApplyPrefetch } from './apply-prefetch.ts';
+import { compileConstantFilter } from './constant-filter.ts';
+import { compileCountedRows } from './counted-rows.ts';
+import { atTimeOf, type ExecutionContext, type OperatorFactory, withEvaluation } from './execution-context.ts';
+import { Expand } from './expand-operator.ts';
+import { callsLong, pacedFor } from './expensive-calls.ts';
+import { compileIndexJoin } from './index-join-operator.ts';
+import type { OperatorWatch } from './instrumented-operator.ts';
+import { compileJoinOptions, compileMarkOptions } from './join-options.ts';
+import { MaxOneRow } from './max-one-row.ts';
+import { hashJoin } from './outer-first-join.ts';
+import { compilePointGet } from './point-get-operator.ts';
+import { compileReader } from './reader-operator.ts';
+import { compileScan, type RowGoal } from './scan-operator.ts';
+import { StoredCallOperator } from './stored-call-operator.ts';
+import { compileSystemTableJoin } from './system-table-joins.ts';
+import { compileTextSearch } from './text-search-operator.ts';
+import { compileVirtualScan } from './virtual-scan.ts';
+import { compileWindow } from './window-operator.ts';
+
+const NO_ROW: readonly never[] = [];
+
+let watch: OperatorWatch | undefined;
+
+/** Instruments all plans compiled inside `compile`, for EXPLAIN ANALYZE. Other plans have no overhead. */
+export function compileWatched<T>(watched: OperatorWatch | undefined, compile: () => T): T {
+  const before = watch;
+  watch = watched;
+  try {
+    return compile();
+  } finally {
+    watch = before;
+  }
+}
+
+/** Returns the instrumentation in effect, for alternative compilers. */
+export function currentWatch(): OperatorWatch | undefined {
+  return watch;
+}
+
+/**
+ * An alternative compiler. It returns undefined to leave a plan to the ordinary operators. `compileOperators` compiles
+ * the plan's top node to an ordinary operator, and its children by whichever compiler accepts them.
+ */
+export type PlanCompiler = (plan: PhysicalPlan, compileOperators: () => OperatorFactory) => OperatorFactory | undefined;
+
+let other: PlanCompiler | undefined;
+
+/** Offers each subplan compiled inside `compile` to `compiler` first, from the top down. */
+export function compileWith<T>(compiler: PlanCompiler, compile: () => T): T {
+  const before = other;
+  other = compiler;
+  try {
+    return compile();
+  } finally {
+    other = before;
+  }
+}
+
+/** `goal` is the number of rows that the consumer is expected to take. */
+export function compilePlan(plan: PhysicalPlan, goal?: RowGoal): OperatorFactory {
+  const make = other?.(plan, () => compileStep(plan, goal)) ?? compileStep(plan, goal);
+  const watched = watch;
+  return watched === undefined ? make : (context) => watched.watch(plan, make(context));
+}
+
+function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFactory {
+  switch (plan.kind) {
+    case 'point-get':
+      return atTimeOf(plan.table, compilePointGet(plan));
+    case 'scan':
+      return atTimeOf(plan.table, compileScan(plan, goal));
+    case 'reader':
+      return atTimeOf(plan.scan.table, compileReader(plan));
+    case 'virtual-scan':
+      return compileVirtualScan(plan);
+    case 'values': {
+      const rows = plan.rows.map((row) => row.map((expression) => compileExpression(expression).evaluateRow));
+      const output = typesOf(plan);
+      return ({ evaluation }) =>
+        new Values(
+          output,
+          rows.map((row) => row.map((value) => value(NO_ROW, evaluation))),
+        );
+    }
+    case 'json-table': {
+      const document = compileExpression(plan.document).evaluateRow;
+      const table = compileJsonTable(plan.part);
+      const output = typesOf(plan);
+      return ({ evaluation }) => new JsonTable(output, table, () => document(NO_ROW, evaluation) ?? null, evaluation);
+    }
+    case 'stored-call': {
+      const args = plan.args.map(compileExpression);
+      const output = typesOf(plan);
+      return (context) => new StoredCallOperator(output, plan.program, args, context);
+    }
+    case 'text-search':
+      return atTimeOf(plan.table, compileTextSearch(plan));
+    case 'filter': {
+      if (plan.isConstant === true) return compileConstantFilter(plan, compilePlan(plan.child, goal));
+      const child = pacedFor(plan, compilePlan(plan.child, goal));
+      const predicate = compileConjunction(plan.conditions);
+      if (!predicate.sequential) {
+        return (context) => new Filter(child(context), predicate, context.evaluation);
+      }
+      return (context) => new Filter(new RowByRow(child(context)), predicate, context.evaluation);
+    }
+    case 'project': {
+      const child = pacedFor(plan, compilePlan(plan.child, goal));
+      const expressions = plan.expressions.map(compileExpression);
+      return (context) => new Projection(child(context), expressions, context.evaluation);
+    }
+    case 'hash-join':
+    case 'loop-join':
+      return compileJoin(plan, goal);
+    case 'index-join':
+      return compileIndexJoin(plan, pacedFor(plan, compilePlan(plan.left, goal)), compilePlan(plan.right), goal);
+    case 'apply':
+      return compileApply(plan, goal);
+    case 'aggregate': {
+      const child = pacedFor(plan, compilePlan(plan.child));
+      const groupBy = plan.groupBy.map(compileExpression);
+      const aggregates = plan.aggregates.map(({ descriptor }) => compileAggregate(descriptor));
+      if (plan.isOrdered === true) {
+        return (context) => new StreamingAggregation(child(context), groupBy, aggregates, context.evaluation);
+      }
+      const hashed: OperatorFactory = (context) =>
+        new HashAggregation(child(context), groupBy, aggregates, context.evaluation);
+      return mayLeaveOut(plan.child) ? compileCountedRows(plan, hashed) : hashed;
+    }
+    case 'expand': {
+      const child = pacedFor(plan, compilePlan(plan.child));
+      const groups = plan.groups.map(compileExpression);
+      const output = typesOf(plan);
+      return (context) => new Expand(child(context), { groups, sets: plan.sets }, output, context.evaluation);
+    }
+    case 'window':
+      return compileWindow(plan, compilePlan(plan.child));
+    case 'sort': {
+      const child = pacedFor(plan, compilePlan(plan.child));
+      const items = sortItems(plan.items);
+      return (context) => new Sort(child(context), items, context.evaluation);
+    }
+    case 'top-n': {
+      const items = sortItems(plan.items);
+      const range = compileLimit(plan.count, plan.offset);
+      const { found } = plan;
+      const column = items[0]?.expression.plainColumn;
+      if (column !== undefined && found !== 'all' && !callsLong(plan) && mayLeaveOut(plan.child)) {
+        const scan = compileScan(plan.child, undefined, column);
+        return (context) => {
+          const bound = new RowBound();
+          const rows = scan(context, bound);
+          return new TopN(rows, items, range(context), context.evaluation, foundBy(context, found), bound);
+        };
+      }
+      const child = pacedFor(plan, compilePlan(plan.child));
+      return (context) => new TopN(child(context), items, range(context), context.evaluation, foundBy(context, found));
+    }
+    case 'limit': {
+      const range = compileLimit(plan.count, plan.offset);
+      const { found } = plan;
+      const taken: RowGoal = (context) => {
+        const { count, offset } = range(context);
+        return count + offset;
+      };
+      const child = compilePlan(plan.child, found === 'all' ? undefined : taken);
+      return (context) => new Limit(child(context), range(context), context.evaluation, foundBy(context, found));
+    }
+    case 'distinct': {
+      const child = compilePlan(plan.child);
+      return (context) => new Distinct(child(context), context.evaluation);
+    }
+    case 'max-one-row': {
+      const child = compilePlan(plan.child);
+      return (context) => new MaxOneRow(child(context));
+    }
+    case 'set-operation':
+      return compileSetOperation(plan);
+    case 'cte-scan':
+      return compileCteScan(plan);
+    case 'recursive-cte':
+      return compileRecursive(plan);
+    case 'exchange':
+      throw new Error('an exchange operator can be compiled only by the columnar engine');
+  }
+}
+
+/**
+ * Returns whether the scan may skip rows as an optimization. Locking scans and EXPLAIN ANALYZE must see every matching
+ * row, and a table of the past is not served by the statement's reader.
+ */
+function mayLeaveOut(plan: PhysicalPlan): plan is PhysicalScan {
+  return plan.kind === 'scan' && plan.lock === undefined && watch === undefined && !pastReaderOf(plan.table);
+}
+
+function typesOf(plan: PhysicalPlan): readonly FieldType[] {
+  return plan.columns.map((column) => column.type);
+}
+
+function sortItems(items: readonly SortItem[]): { expression: CompiledExpression; descending: boolean }[] {
+  return items.map(({ expression, descending }) => ({ expression: compileExpression(expression), descending }));
+}
+
+type LimitFunction = (context: ExecutionContext) => { readonly count: number; readonly offset: number };
+
+export function compileLimit(count: Expression, offset: Expression | undefined): LimitFunction {
+  const countOf = compileExpression(count).evaluateRow;
+  const offsetOf = offset === undefined ? undefined : compileExpression(offset).evaluateRow;
+  return ({ evaluation }) => ({
+    count: rowNumber(countOf(NO_ROW, evaluation)),
+    offset: offsetOf === undefined ? 0 : rowNumber(offsetOf(NO_ROW, evaluation)),
+  });
+}
+
+/** Validates the value of `LIMIT ?`. Throws error 1210 for a non-integer and 1690 for a negative number. */
+function rowNumber(value: Datum): number {
+  const rows = Number(value ?? 0);
+  if (!Number.isInteger(rows)) throw sqlErrors.wrongArguments('EXECUTE');
+  if (rows < 0) throw sqlErrors.dataOutOfRange('unsigned integer', 'EXECUTE');
+  return rows;
+}
+
+function foundBy({ statement }: ExecutionContext, found: FoundRowsOf | undefined): FoundRows | undefined {
+  return found && { countsAll: found === 'all', note: (rows) => statement.noteFoundRows(rows) };
+}
+
+/* ------------------------------------------------------------------ joins */
+
+function compileJoin(plan: PhysicalHashJoin | PhysicalLoopJoin, goal: RowGoal | undefined): OperatorFactory {
+  const left = pacedFor(plan, compilePlan(plan.left, goal));
+  const right = pacedFor(plan, compilePlan(plan.right));
+  const options = compileJoinOptions(plan);
+  const isLeftOuter =
+    plan.type !== 'inner' || (plan.left.estimatedRows <= plan.right.estimatedRows && plan.right.kind !== 'point-get');
+  const inputs = plan.kind === 'hash-join' ? compileSystemTableJoin(plan) : undefined;
+  if (inputs === undefined) return (context) => hashJoin(left(context), right(context), options, context, isLeftOuter);
+  return (context) => hashJoin(...inputs(left(context), right(context), context), options, context, isLeftOuter);
+}
+
+function compileApply(plan: PhysicalApply, goal: RowGoal | undefined): OperatorFactory {
+  const left = pacedFor(plan, compilePlan(plan.left, goal));
+  const inner = pacedFor(plan, compilePlan(plan.right, plan.mode.kind === 'join' ? goal : undefined));
+  if (plan.keys !== undefined) {
+    const options = compileMarkOptions(plan.keys);
+    return (context) => hashJoin(left(context), inner(context), options, context, true);
+  }
+  const innerOutput = typesOf(plan.right);
+  const { mode } = plan;
+  const isLeft = mode.kind === 'join' && mode.outer;
+  const kind = mode.kind === 'quantified' ? 'any' : mode.kind === 'join' ? (isLeft ? 'left' : 'inner') : mode.kind;
+  const test = mode.kind === 'quantified' ? compileExpression(mode.comparison) : undefined;
+  const bindings = plan.bindings.map(({ column, slot }) => ({ column, parameter: slot }));
+  const predicate =
+    mode.kind === 'join' && mode.conditions.length > 0 ? compileConjunction(mode.conditions) : undefined;
+  const { correlatedCtes, isRepeated, isSteady, placement } = plan;
+  const guard = placement?.guard && compileConjunction([placement.guard]);
+  const prefetchFor = compileApplyPrefetch(plan, goal === undefined);
+  const fixed = { kind, innerOutput, bindings, guard, isSequential: placement?.isSequential } as const;
+  return (context) => {
+    const { evaluation, count } = countWarnings(context.evaluation);
+    const innerContext = isSteady ? withEvaluation(context, evaluation) : context;
+    const warnings = isSteady ? count : undefined;
+    let makeInner: () => Operator = () => inner(innerContext);
+    if (!isRepeated) {
+      const spool = new Spool(inner(context), context.evaluation);
+      makeInner = () => spool.reader();
+    }
+    const { parameters } = context;
+    const forget = correlatedCtes.length === 0 ? undefined : () => forgetSpools(context, correlatedCtes);
+    const prefetch = prefetchFor?.(context);
+    const options = {
+      ...fixed,
+      inner: makeInner,
+      prefetch,
+      parameters,
+      forget,
+      warnings,
+      expectedRows: goal?.(context),
+    };
+    const apply = new Apply(left(context), test === undefined ? options : { ...options, test }, context.evaluation);
+    return predicate === undefined ? apply : new Filter(apply, predicate, context.evaluation);
+  };
+}
+
+/** Discards the results of correlated common table expressions that were materialized for the previous row. */
+export async function forgetSpools({ spools }: ExecutionContext, definitions: readonly CteDefinition[]): Promise<void> {
+  for (const definition of definitions) {
+    await spools.get(definition)?.close();
+    spools.delete(definition);
+  }
+}
+
+/* ------------------------------------------------------------------ sets and common table expressions */
+
+function compileSetOperation(plan: Extract<PhysicalPlan, { kind: 'set-operation' }>): OperatorFactory {
+  const children = plan.children.map((child) => compilePlan(child));
+  const output = typesOf(plan);
+  const { operator, all } = plan;
+  if (operator === 'union') {
+    return (context) => {
+      const union = new UnionAll(
+        children.map((child) => child(context)),
+        output,
+      );
+      return all ? union : new Distinct(union, context.evaluation);
+    };
+  }
+  return (context) => {
+    const [first, ...rest] = children.map((child) => child(context));
+    return rest.reduce(
+      (left, right) => new SetOperation(left, right, { kind: operator, all }, context.evaluation),
+      defined(first, 'a set operation has inputs'),
+    );
+  };
+}
+
+/** All references in one execution read one spool. Inside a recursive step, they read the previous iteration's rows. */
+function compileCteScan(plan: Extract<PhysicalPlan, { kind: 'cte-scan' }>): OperatorFactory {
+  const { definition } = plan;
+  const source = plan.plan === undefined ? undefined : compilePlan(plan.plan);
+  return (context) => {
+    const working = context.working.get(definition);
+    if (working !== undefined) return working();
+    let spool = context.spools.get(definition);
+    if (spool === undefined) {
+      const make = defined(source, 'a common table expression has a plan');
+      spool = new Spool(make(context), context.evaluation);
+      context.spools.set(definition, spool);
+    }
+    return spool.reader();
+  };
+}
+
+function compileRecursive(plan: Extract<PhysicalPlan, { kind: 'recursive-cte' }>): OperatorFactory {
+  const seed = compilePlan(plan.seed);
+  const step = compilePlan(plan.step);
+  const output = typesOf(plan);
+  const { working, distinct } = plan;
+  return (context) => {
+    const maxDepth = Number(context.statement.variable('cte_max_recursion_depth').value ?? 1000);
+    const options = {
+      distinct,
+      maxDepth,
+      step: (rows: () => Operator): Operator => {
+        context.working.set(working, rows);
+        return step(context);
+      },
+    };
+    return new RecursiveUnion(seed(context), output, options, context.evaluation);
+  };
+}

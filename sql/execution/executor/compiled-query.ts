@@ -1,0 +1,84 @@
+/**
+ * A query that is compiled for execution: the factory of its operators, the uncorrelated subqueries that run before
+ * them, and how it reads from storage.
+ */
+
+import { chain, type ValueOrPromise } from '../../../base/index.ts';
+import type { FieldType, Operator } from '../../../engine/index.ts';
+import type { PreparedPlan } from '../../planning/binder/prepare-query.ts';
+import type { StatementContext } from '../../statement/statement-context.ts';
+import { compilePlan } from './compile-plan.ts';
+import {
+  countReads,
+  type ExecutionContext,
+  locksOneRow,
+  type OperatorFactory,
+  openExecution,
+  type RowAccess,
+} from './execution-context.ts';
+import { type CompiledInitialSubquery, compileInitial, evaluateInitial } from './initial-subqueries.ts';
+
+export class CompiledQuery {
+  readonly #output: readonly FieldType[];
+  readonly #make: OperatorFactory;
+  readonly #initial: readonly CompiledInitialSubquery[];
+  readonly #slotCount: number;
+  readonly #access: RowAccess;
+  readonly #tableReads: number;
+  /** See `openExecution`. */
+  readonly #readsByKeyLocks: boolean;
+
+  constructor({ plan, initial, slotCount }: PreparedPlan, access: RowAccess, readsTables: boolean) {
+    this.#output = plan.columns.map((column) => column.type);
+    this.#make = compilePlan(plan);
+    this.#initial = compileInitial(initial);
+    this.#slotCount = slotCount;
+    this.#access = access;
+    this.#tableReads = access === 'read' && !readsTables ? 0 : countReads({ plan, initial });
+    this.#readsByKeyLocks = locksOneRow({ plan, initial });
+  }
+
+  /** Creates the operator for one execution. The caller opens it. */
+  open(statement: StatementContext): ValueOrPromise<Operator> {
+    const opened = openExecution(statement, this.#slotCount, this.#access, this.#tableReads, this.#readsByKeyLocks);
+    return chain(opened, (context) => {
+      if (this.#initial.length === 0) return this.#make(context);
+      return new WithInitial(this.#initial, this.#make, context, this.#output);
+    });
+  }
+}
+
+/** Evaluates the initial subqueries when it is opened, and then delegates to the plan's operator. */
+class WithInitial implements Operator {
+  readonly output: readonly FieldType[];
+  readonly #initial: readonly CompiledInitialSubquery[];
+  readonly #make: OperatorFactory;
+  readonly #context: ExecutionContext;
+  #inner: Operator | undefined;
+
+  constructor(
+    initial: readonly CompiledInitialSubquery[],
+    make: OperatorFactory,
+    context: ExecutionContext,
+    output: readonly FieldType[],
+  ) {
+    this.output = output;
+    this.#initial = initial;
+    this.#make = make;
+    this.#context = context;
+  }
+
+  async open(): Promise<void> {
+    await evaluateInitial(this.#initial, this.#context);
+    this.#inner = this.#make(this.#context);
+    await this.#inner.open();
+  }
+
+  next(): ReturnType<Operator['next']> {
+    return this.#inner?.next() ?? null;
+  }
+
+  close(): ValueOrPromise<void> {
+    return this.#inner?.close();
+  }
+}

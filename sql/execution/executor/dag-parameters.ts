@@ -1,0 +1,83 @@
+/**
+ * Computes the constant subexpressions that the gateway sends to the stores as parameters, once per execution.
+ *
+ * Without pushdown, such an expression raises its warning or error for each row that reaches it, and never if none does.
+ * If one raises anything, the execution therefore puts the expressions back in place, and runs its DAGs on the gateway.
+ */
+
+import type { KeyRange } from '../../../base/index.ts';
+import {
+  compileExpression,
+  type Datum,
+  deriveEvaluation,
+  type EvaluationContext,
+  type Expression,
+  SqlError,
+} from '../../../engine/index.ts';
+import type { DagExecutor, DagRequest, DagStream } from '../../../tikv-lite/index.ts';
+import { rewrite } from '../../planning/plan/expressions.ts';
+import type { PhysicalReader } from '../../planning/plan/physical-plan.ts';
+import { openDagRows, openLocalDagRows } from './dag-rows.ts';
+import type { ExecutionContext } from './execution-context.ts';
+
+/** Runs one of a reader's DAGs with the parameters of one execution. */
+export type OpenDag = (dag: DagRequest, ranges: readonly KeyRange[]) => DagStream;
+
+const NO_ROW: readonly Datum[] = [];
+
+export function compileDagParameters(computed: PhysicalReader['computed']): (context: ExecutionContext) => OpenDag {
+  const compiled = computed.map(({ slot, expression }) => ({
+    slot,
+    evaluateRow: compileExpression(expression).evaluateRow,
+  }));
+  const originals = new Map<DagRequest, DagRequest>();
+
+  const parametersOf = (evaluation: EvaluationContext): Datum[] | undefined => {
+    const parameters = evaluation.parameters.slice();
+    let hasWarned = false;
+    const hear = (): void => {
+      hasWarned = true;
+    };
+    const silent = deriveEvaluation(evaluation, { hear });
+    try {
+      for (const { slot, evaluateRow } of compiled) parameters[slot] = evaluateRow(NO_ROW, silent);
+    } catch (error) {
+      if (error instanceof SqlError) return undefined;
+      throw error;
+    }
+    return hasWarned ? undefined : parameters;
+  };
+
+  return (context) => {
+    const parameters = parametersOf(context.evaluation);
+    return (dag, ranges) => {
+      if (parameters !== undefined) return openDagRows(context, dag, ranges, parameters);
+      const original = originals.get(dag) ?? withExpressions(dag, computed);
+      originals.set(dag, original);
+      return openLocalDagRows(context, original, ranges);
+    };
+  };
+}
+
+function withExpressions(dag: DagRequest, computed: PhysicalReader['computed']): DagRequest {
+  const bySlot = new Map(computed.map(({ slot, expression }) => [slot, expression]));
+  const restore = (expression: Expression): Expression =>
+    rewrite(expression, (node) => (node.kind === 'parameter' ? bySlot.get(node.index) : undefined));
+  const executors = dag.executors.map((step): DagExecutor => {
+    switch (step.kind) {
+      case 'selection':
+        return { ...step, conditions: step.conditions.map(restore) };
+      case 'projection':
+        return { ...step, expressions: step.expressions.map(restore) };
+      case 'aggregation': {
+        const aggregates = step.aggregates.map((each) => ({ ...each, args: each.args.map(restore) }));
+        return { ...step, groupBy: step.groupBy.map(restore), aggregates };
+      }
+      case 'top-n':
+        return { ...step, items: step.items.map((item) => ({ ...item, expression: restore(item.expression) })) };
+      default:
+        return step;
+    }
+  });
+  return { ...dag, executors };
+}

@@ -1,0 +1,17 @@
+/** Counts the rows and bytes that a statement examines, for logs and resource groups. */
+
+import { bytesOfPairs, type KvPair } from '../../../base/index.ts';
+import { bytesOfPacked, type PackedRows } from '../../../engine/index.ts';
+import type { StatementContext } from '../../statement/statement-context.ts';
+
+type Examining = Pick<StatementContext, 'rowsExamined' | 'bytesExamined'>;
+
+export function countPairs(statement: Examining, pairs: readonly KvPair[]): void {
+  statement.rowsExamined += pairs.length;
+  statement.bytesExamined += bytesOfPairs(pairs);
+}
+
+export function countPacked(statement: Examining, rows: Pick<PackedRows, 'count' | 'places'>): void {
+  statement.rowsExamined += rows.count;
+  statement.bytesExamined += bytesOfPacked(rows);
+}

@@ -1,0 +1,72 @@
+/**
+ * The Expand operator for ROLLUP, CUBE and GROUPING SETS. It repeats each row once per grouping set, with the keys
+ * that the set lacks set to NULL.
+ */
+
+import { chain, type ValueOrPromise } from '../../../base/index.ts';
+import type {
+  Batch,
+  CompiledExpression,
+  Datum,
+  EvaluationContext,
+  FieldType,
+  Operator,
+} from '../../../engine/index.ts';
+
+export interface GroupingSets {
+  readonly groups: readonly CompiledExpression[];
+  /** Each set lists positions in `groups`. */
+  readonly sets: readonly (readonly number[])[];
+}
+
+export class Expand implements Operator {
+  readonly output: readonly FieldType[];
+  readonly #input: Operator;
+  readonly #grouping: GroupingSets;
+  readonly #context: EvaluationContext;
+  /** The remaining copies of the current batch. */
+  #pending: Iterator<Batch, undefined> | undefined;
+
+  constructor(input: Operator, grouping: GroupingSets, output: readonly FieldType[], context: EvaluationContext) {
+    this.output = output;
+    this.#input = input;
+    this.#grouping = grouping;
+    this.#context = context;
+  }
+
+  open(): ValueOrPromise<void> {
+    this.#pending = undefined;
+    return this.#input.open();
+  }
+
+  next(): ValueOrPromise<Batch | null> {
+    const ready = this.#pending?.next().value;
+    if (ready !== undefined) return ready;
+    return chain(this.#input.next(), (batch) => {
+      if (batch === null) return null;
+      this.#pending = this.#copies(batch);
+      return this.#pending.next().value ?? null;
+    });
+  }
+
+  *#copies(batch: Batch): Generator<Batch, undefined> {
+    const { length } = batch;
+    const keys = this.#grouping.groups.map((group) => group.evaluate(batch, this.#context).values.slice());
+    for (const [level, set] of this.#grouping.sets.entries()) {
+      const columns: Datum[][] = [
+        ...batch.columns.map((column) => column.values),
+        ...keys.map((values, i) => (set.includes(i) ? values.slice() : new Array<Datum>(length).fill(null))),
+        new Array<Datum>(length).fill(level),
+      ];
+      yield {
+        length,
+        columns: columns.map((values, i) => ({ kind: 'plain', type: this.output[i] as FieldType, values })),
+      };
+    }
+  }
+
+  close(): ValueOrPromise<void> {
+    this.#pending = undefined;
+    return this.#input.close();
+  }
+}

@@ -1,0 +1,54 @@
+/**
+ * Finds the plan nodes that call functions which may be slow even for a single row. Such nodes get their input in
+ * smaller batches, so that the statement can yield to the event loop more often (`Pace`).
+ */
+
+import { type Expression, mayTakeLong, Paced } from '../../../engine/index.ts';
+import type { PhysicalPlan } from '../../planning/plan/physical-plan.ts';
+import type { OperatorFactory } from './execution-context.ts';
+
+/** `input` is one of the inputs of `plan`. */
+export function pacedFor(plan: PhysicalPlan, input: OperatorFactory): OperatorFactory {
+  return callsLong(plan) ? paced(input) : input;
+}
+
+export function paced(input: OperatorFactory): OperatorFactory {
+  return (context) => new Paced(input(context), context.evaluation);
+}
+
+export function callsLong(plan: PhysicalPlan): boolean {
+  return computedOfInput(plan).some(mayTakeLong);
+}
+
+/**
+ * Returns the expressions that a node evaluates on each input batch. Windows and the conditions of scans and joins pace
+ * themselves.
+ */
+function computedOfInput(plan: PhysicalPlan): readonly Expression[] {
+  switch (plan.kind) {
+    case 'filter':
+      return plan.conditions;
+    case 'project':
+      return plan.expressions;
+    case 'hash-join':
+    case 'index-join':
+      return [...plan.leftKeys, ...plan.rightKeys];
+    case 'apply':
+      return plan.keys === undefined ? [] : [...plan.keys.left, ...plan.keys.right];
+    case 'aggregate':
+      return [
+        ...plan.groupBy,
+        ...plan.aggregates.flatMap(({ descriptor: { args, orderBy } }) => [
+          ...args,
+          ...orderBy.map(({ expression }) => expression),
+        ]),
+      ];
+    case 'expand':
+      return plan.groups;
+    case 'sort':
+    case 'top-n':
+      return plan.items.map(({ expression }) => expression);
+    default:
+      return [];
+  }
+}

@@ -1,0 +1,114 @@
+/**
+ * Operator instrumentation for EXPLAIN ANALYZE. It counts rows, and measures time including that of child operators.
+ */
+
+import { isPromise, type ValueOrPromise } from '../../../base/index.ts';
+import type { Batch, Operator } from '../../../engine/index.ts';
+import type { PhysicalPlan } from '../../planning/plan/physical-plan.ts';
+
+/** Statistics over all executions of one plan node. */
+export interface OperatorStatistics {
+  loops: number;
+  rows: number;
+  /** The time until the first rows were returned. */
+  firstMs: number;
+  totalMs: number;
+  /** Set if the node ran in a generated columnar loop. */
+  isColumnar?: boolean;
+  /** Why the node left the generated loops for an ordinary operator. */
+  fallback?: string;
+  /** The number of partitions or sorted runs, if the node's data did not fit into memory in the loops. */
+  spills?: number;
+  /** The number of threads that ran the node, if there were several. */
+  threads?: number;
+  /** For a columnar scan, the number of packs and how many the zone maps skipped. */
+  packs?: { readonly packs: number; readonly skipped: number };
+  /** For a columnar scan, the query's reads of the table's sealed columns. */
+  reads?: { readonly hits: number; readonly misses: number; readonly bytes: number } | undefined;
+}
+
+export class OperatorWatch {
+  readonly #clock: () => number;
+  readonly #figures = new Map<PhysicalPlan, OperatorStatistics>();
+
+  /** `clock` returns fractional milliseconds. */
+  constructor(clock: () => number) {
+    this.#clock = clock;
+  }
+
+  figuresOf(plan: PhysicalPlan): OperatorStatistics | undefined {
+    return this.#figures.get(plan);
+  }
+
+  watch(plan: PhysicalPlan, operator: Operator): Operator {
+    return new WatchedOperator(operator, this.countFor(plan), this.#clock);
+  }
+
+  nowMs(): number {
+    return this.#clock();
+  }
+
+  /** Returns a node's statistics, which alternative executors update directly. */
+  countFor(plan: PhysicalPlan): OperatorStatistics {
+    let figures = this.#figures.get(plan);
+    if (figures === undefined) {
+      figures = { loops: 0, rows: 0, firstMs: 0, totalMs: 0 };
+      this.#figures.set(plan, figures);
+    }
+    return figures;
+  }
+}
+
+class WatchedOperator implements Operator {
+  readonly output: Operator['output'];
+  readonly #operator: Operator;
+  readonly #figures: OperatorStatistics;
+  readonly #clock: () => number;
+  #spentMs = 0;
+  #hasRows = false;
+
+  constructor(operator: Operator, figures: OperatorStatistics, clock: () => number) {
+    this.output = operator.output;
+    this.#operator = operator;
+    this.#figures = figures;
+    this.#clock = clock;
+  }
+
+  open(): ValueOrPromise<void> {
+    this.#figures.loops++;
+    this.#spentMs = 0;
+    this.#hasRows = false;
+    return this.#timed(this.#operator.open());
+  }
+
+  next(): ValueOrPromise<Batch | null> {
+    const startMs = this.#clock();
+    const batch = this.#operator.next();
+    return isPromise(batch) ? batch.then((late) => this.#count(late, startMs)) : this.#count(batch, startMs);
+  }
+
+  #count(batch: Batch | null, startMs: number): Batch | null {
+    this.#spend(startMs);
+    if (!this.#hasRows) {
+      this.#hasRows = true;
+      this.#figures.firstMs += this.#spentMs;
+    }
+    if (batch !== null) this.#figures.rows += batch.length;
+    return batch;
+  }
+
+  #timed(done: ValueOrPromise<void>): ValueOrPromise<void> {
+    const startMs = this.#clock();
+    return isPromise(done) ? done.then(() => this.#spend(startMs)) : this.#spend(startMs);
+  }
+
+  #spend(startMs: number): void {
+    const spentMs = this.#clock() - startMs;
+    this.#spentMs += spentMs;
+    this.#figures.totalMs += spentMs;
+  }
+
+  close(): ValueOrPromise<void> {
+    return this.#operator.close();
+  }
+}

@@ -1,0 +1,47 @@
+/** Converts a physical join plan to the options of the hash join operator. */
+
+import {
+  compileConjunction,
+  compileExpression,
+  fieldTypes,
+  type JoinKind,
+  type JoinOptions,
+  mayTakeLong,
+} from '../../../engine/index.ts';
+import type {
+  PhysicalApply,
+  PhysicalHashJoin,
+  PhysicalIndexJoin,
+  PhysicalJoinType,
+  PhysicalLoopJoin,
+} from '../../planning/plan/physical-plan.ts';
+
+const joinKinds: Readonly<Record<PhysicalJoinType, JoinKind>> = {
+  inner: 'inner',
+  left: 'left',
+  semi: 'semi',
+  anti: 'anti',
+  'null-aware-anti': 'null-aware anti',
+};
+
+export function compileJoinOptions(plan: PhysicalHashJoin | PhysicalLoopJoin | PhysicalIndexJoin): JoinOptions {
+  const keys = plan.kind === 'loop-join' ? { leftKeys: [], rightKeys: [], nullSafe: [] } : plan;
+  return {
+    kind: joinKinds[plan.type],
+    leftKeys: keys.leftKeys.map(compileExpression),
+    rightKeys: keys.rightKeys.map(compileExpression),
+    nullSafeKeys: keys.nullSafe.flatMap((nullSafe, i) => (nullSafe ? [i] : [])),
+    residual: plan.conditions.length === 0 ? undefined : compileConjunction(plan.conditions),
+    isPaced: plan.conditions.some(mayTakeLong),
+  };
+}
+
+export function compileMarkOptions({ left, right }: NonNullable<PhysicalApply['keys']>): JoinOptions {
+  return {
+    kind: 'mark',
+    leftKeys: left.map(compileExpression),
+    rightKeys: right.map(compileExpression),
+    markType: { ...fieldTypes.boolean(), nullable: true },
+    nullAware: true,
+  };
+}

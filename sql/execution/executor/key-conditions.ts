@@ -1,0 +1,193 @@
+/** Compiles conditions on key columns. Each execution evaluates them to an interval tree. */
+
+import { decodeBytes, encodeBytes, invertBytes, type Key, prefixNextKey } from '../../../base/index.ts';
+import {
+  type DateTime,
+  type Datum,
+  type EvaluationContext,
+  type FieldType,
+  isSkipped,
+  type TimeZone,
+} from '../../../engine/index.ts';
+import type { KeyCondition, KeyPartCondition } from '../../planning/plan/physical-plan.ts';
+import { keyBound } from '../../schema/table/key-bounds.ts';
+import { END, type Interval, intersectAll, type KeyTree, unite } from './key-intervals.ts';
+import {
+  after,
+  ascending,
+  boundLimits,
+  type CompiledValue,
+  compileBound,
+  compileValue,
+  type LimitedPart,
+  NO_ROW,
+} from './key-limits.ts';
+
+export interface KeySpace {
+  readonly parts: readonly LimitedPart[];
+  encode(part: number, value: Datum, zone: TimeZone): string;
+}
+
+/** Undefined stands for all keys. */
+export type TreeFunction = (context: EvaluationContext) => KeyTree | undefined;
+
+export function compileKeyCondition(condition: KeyCondition, space: KeySpace): TreeFunction {
+  if (condition.kind === 'switch') {
+    const none: KeyTree = { part: condition.part, intervals: [] };
+    const values = condition.values.map(compileValue);
+    return (context) => (values.some(({ value }) => Boolean(value(NO_ROW, context))) ? undefined : none);
+  }
+  if (condition.kind !== 'and' && condition.kind !== 'or') {
+    const { part } = condition;
+    const intervals = compilePart(condition, space);
+    return (context) => ({ part, intervals: intervals(context) });
+  }
+  const children = condition.conditions.map((child) => compileKeyCondition(child, space));
+  if (condition.kind === 'or') return (context) => unite(children.map((child) => child(context)));
+  return (context) => intersectAll(children.map((child) => child(context)));
+}
+
+type IntervalFunction = (context: EvaluationContext) => readonly Interval[];
+
+function compilePart(condition: Exclude<KeyPartCondition, { kind: 'switch' }>, space: KeySpace): IntervalFunction {
+  const { part } = condition;
+  const limited = space.parts[part] as LimitedPart;
+  const encodeIn =
+    (zone: TimeZone) =>
+    (value: Datum): string =>
+      space.encode(part, value, zone);
+  switch (condition.kind) {
+    case 'points': {
+      const keys = compileKeys(condition.values, limited.type);
+      return (context) => {
+        const encode = encodeIn(context.timeZone);
+        const { found, hasNull } = keys(context, encode);
+        if (hasNull && condition.nullSafe && limited.minimum !== '') found.push(encode(null));
+        return ascending(found).map(pointAt);
+      };
+    }
+    case 'bounds': {
+      const low = compileBound(condition.low);
+      const high = compileBound(condition.high);
+      return (context) => {
+        const limits = boundLimits(low, high, limited, context, encodeIn(context.timeZone));
+        return limits === undefined ? [] : range(limits.start, limits.end ?? END);
+      };
+    }
+    case 'others': {
+      const keys = compileKeys(condition.values, limited.type);
+      return (context) => {
+        const { found, hasNull } = keys(context, encodeIn(context.timeZone));
+        if (hasNull) return [];
+        const all = boundLimits(undefined, undefined, limited, context, encodeIn(context.timeZone));
+        // A prefix index stores only the start of a value, which other values may share, so no point can be excluded.
+        return between(all?.start ?? '', all?.end ?? END, limited.prefix ? [] : ascending(found));
+      };
+    }
+    case 'like':
+      return compileLike(compileValue(condition.pattern), condition.mark, limited, encodeIn);
+  }
+}
+
+/** Returns a function that encodes the values that the column can hold, and reports whether NULL was among them. */
+function compileKeys(
+  values: Extract<KeyPartCondition, { kind: 'points' }>['values'],
+  type: FieldType,
+): (context: EvaluationContext, encode: (value: Datum) => string) => { found: string[]; hasNull: boolean } {
+  const compiled = values.map(compileValue);
+  return (context, encode) => {
+    const found: string[] = [];
+    let hasNull = false;
+    for (const { value, type: from } of compiled) {
+      const datum = value(NO_ROW, context);
+      if (datum === null) {
+        hasNull = true;
+        continue;
+      }
+      // A skipped local time equals no row, although it has the key of the instant at which the clocks changed.
+      if (type.name === 'timestamp' && isSkipped(datum as DateTime, context.timeZone)) continue;
+      const bound = keyBound(datum, from, type);
+      if (bound.kind === 'value' && bound.exact) found.push(encode(bound.floor));
+    }
+    return { found, hasNull };
+  };
+}
+
+function pointAt(key: string): Interval {
+  return { start: key, end: endOf(key), isPoint: true, next: undefined };
+}
+
+/** In a descending key, NULL has the largest encoding. */
+function endOf(key: string): string {
+  return key === '\xff' ? END : after(key);
+}
+
+function range(start: string, end: string): readonly Interval[] {
+  return start < end ? [{ start, end, isPoint: false, next: undefined }] : [];
+}
+
+/** Returns the intervals around the given points, excluding the points themselves. */
+function between(start: string, end: string, points: readonly string[]): readonly Interval[] {
+  const intervals: Interval[] = [];
+  let from = start;
+  for (const point of points) {
+    intervals.push(...range(from, point));
+    from = endOf(point);
+  }
+  return [...intervals, ...range(from, end)];
+}
+
+/* ------------------------------------------------------------------ LIKE */
+
+/** Returns the interval of all strings whose key starts with the key of the pattern's literal prefix. */
+function compileLike(
+  pattern: CompiledValue,
+  mark: string,
+  part: LimitedPart,
+  encodeIn: (zone: TimeZone) => (value: Datum) => string,
+): IntervalFunction {
+  const { descending, type } = part;
+  const hasLevels = type.class === 'string' && SEVERAL_LEVELS.test(type.collation.name);
+  return (context) => {
+    const value = pattern.value(NO_ROW, context);
+    if (value === null) return [];
+    const literal = typeof value === 'string' ? literalStart(value, mark) : bytesStart(value as Uint8Array, mark, type);
+    const encoded = encodeIn(context.timeZone)(literal);
+    const flag = descending ? invertBytes(encoded[0] as string) : (encoded[0] as string);
+    const key = decodeBytes(descending ? invertBytes(encoded) : encoded, 1).value;
+    const start = hasLevels ? firstLevel(key) : key;
+    const next = prefixNextKey(start as Key);
+    if (next === undefined) return range(descending ? '' : part.minimum, END);
+    const from = flag + encodeBytes(start);
+    const to = flag + encodeBytes(next);
+    return descending ? range(after(invertBytes(to)), after(invertBytes(from))) : range(from, to);
+  };
+}
+
+/** In these collations, a sort key has all base letters first, then the accents, and then the cases. */
+const SEVERAL_LEVELS = /_0900_as_/;
+
+function firstLevel(key: string): string {
+  for (let at = 0; at < key.length; at += 2) if (key.startsWith('\0\0', at)) return key.slice(0, at);
+  return key;
+}
+
+/**
+ * Returns the literal prefix of a binary pattern. For a string column, a prefix that ends inside a character is
+ * unusable.
+ */
+function bytesStart(pattern: Uint8Array, mark: string, column: FieldType): Datum {
+  const start = Buffer.from(literalStart(Buffer.from(pattern).toString('latin1'), mark), 'latin1');
+  return column.class === 'bytes' ? start : (column.charset.decode(start) ?? '');
+}
+
+/** Returns the characters before the first wildcard. */
+function literalStart(pattern: string, mark: string): string {
+  let text = '';
+  for (let i = 0; i < pattern.length; i++) {
+    if (pattern[i] === '%' || pattern[i] === '_') break;
+    if (pattern[i] === mark && i + 1 < pattern.length) i++;
+    text += pattern[i];
+  }
+  return text;
+}

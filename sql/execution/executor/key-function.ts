@@ -1,0 +1,104 @@
+/** Computes the record or index key of a point get from the execution's parameters. */
+
+import type { Key } from '../../../base/index.ts';
+import {
+  compileExpression,
+  type Datum,
+  type EvaluationContext,
+  type Expression,
+  encodeHandleValues,
+  encodeIntHandle,
+  type FieldType,
+  type IndexInfo,
+  keyUnder,
+  storedIds,
+  type TableInfo,
+  tablePrefix,
+} from '../../../engine/index.ts';
+import { keyParts } from '../../planning/optimizer/access-path.ts';
+import type { PhysicalPointGet } from '../../planning/plan/physical-plan.ts';
+import { partitionFunction } from '../../schema/partition/partition-function.ts';
+import { keyBound } from '../../schema/table/key-bounds.ts';
+import { tableCodec } from '../../schema/table/table-codec.ts';
+
+/** Undefined when no row can have the key (NULL, or a value that the column cannot hold). */
+export type KeyFunction = (context: EvaluationContext) => Key | undefined;
+
+const NO_ROW: readonly Datum[] = [];
+
+export function compileKey({ table, index, key, partitions }: PhysicalPointGet): KeyFunction {
+  if (partitions === undefined) return compileTableKey(table, index, key, () => undefined);
+  // A unique key contains all partitioning columns.
+  const place = partitionFunction(table);
+  const { offsets } = place;
+  const parts = keyParts(table, index);
+  const prefixes = storedIds(table).map(tablePrefix);
+  const { named } = partitions;
+  const values: Datum[] = [];
+  const found = compileTableKey(table, index, key, (position, value) => {
+    const offset = parts[position]?.offset ?? -1;
+    if (offsets.includes(offset)) values[offset] = value;
+  });
+  return (context) => {
+    const whole = found(context);
+    if (whole === undefined) return undefined;
+    const leaf = place.leafOf(values, context.timeZone);
+    const prefix = named === undefined || named.includes(leaf) ? prefixes[leaf] : undefined;
+    return prefix && keyUnder(prefix, whole);
+  };
+}
+
+/** `tell` is called with each value of the key. */
+function compileTableKey(
+  table: TableInfo,
+  index: IndexInfo | undefined,
+  expressions: readonly Expression[],
+  tell: (position: number, value: Datum) => void,
+): KeyFunction {
+  const codec = tableCodec(table);
+  const parts = keyParts(table, index);
+  const values = expressions.map((expression, i) => ({
+    value: compileExpression(expression).evaluateRow,
+    from: expression.type,
+    column: (parts[i] as { readonly type: FieldType }).type,
+  }));
+  const valueAt = (i: number, context: EvaluationContext): Datum => {
+    const { value, from, column } = values[i] as (typeof values)[number];
+    const datum = value(NO_ROW, context);
+    if (datum === null) return null;
+    const bound = keyBound(datum, from, column);
+    return bound.kind === 'value' && bound.exact ? bound.floor : null;
+  };
+  const isIntHandle = table.pkIsHandle && (index === undefined || index.primary);
+  if (isIntHandle) {
+    const prefix = codec.recordPrefix;
+    return (context) => {
+      const value = valueAt(0, context);
+      tell(0, value);
+      return value === null ? undefined : ((prefix + encodeIntHandle(value as number | bigint)) as Key);
+    };
+  }
+  const collect = (context: EvaluationContext): Datum[] | undefined => {
+    const row: Datum[] = [];
+    for (let i = 0; i < values.length; i++) {
+      const value = valueAt(i, context);
+      if (value === null) return undefined;
+      tell(i, value);
+      row.push(value);
+    }
+    return row;
+  };
+  if (index === undefined || index.primary) {
+    return (context) => {
+      const row = collect(context);
+      return row === undefined
+        ? undefined
+        : ((codec.recordPrefix + encodeHandleValues(table, row, context.timeZone)) as Key);
+    };
+  }
+  const indexCodec = codec.indexCodec(index);
+  return (context) => {
+    const row = collect(context);
+    return row === undefined ? undefined : indexCodec.encodePrefix(row, context.timeZone);
+  };
+}

@@ -1,0 +1,149 @@
+/**
+ * Evaluates the lower and upper bound that a plan has for one index column, and encodes them as the start and end of a
+ * byte range. This runs for each execution, because bounds may depend on parameters.
+ */
+
+import { decodeBytes, encodeBytes, invertBytes, type Key, type KeyRange, prefixNextKey } from '../../../base/index.ts';
+import {
+  type CompiledExpression,
+  compileExpression,
+  type Datum,
+  type EvaluationContext,
+  type Expression,
+  type FieldType,
+} from '../../../engine/index.ts';
+import { isPadded } from '../../planning/optimizer/column-conditions.ts';
+import type { RangeBound } from '../../planning/plan/physical-plan.ts';
+import { type KeyBound, keyBound } from '../../schema/table/key-bounds.ts';
+
+export const NO_ROW: readonly Datum[] = [];
+/** Sorts after NULL and before every other value. */
+export const MIN_NOT_NULL = '\x01';
+/** The encoding of NULL in a descending part, which sorts after all values. */
+export const DESCENDING_NULL = '\xff';
+
+export interface CompiledValue {
+  readonly value: CompiledExpression['evaluateRow'];
+  readonly type: FieldType;
+}
+
+export function compileValue(expression: Expression): CompiledValue {
+  return { value: compileExpression(expression).evaluateRow, type: expression.type };
+}
+
+export interface CompiledBound extends CompiledValue {
+  readonly open: boolean;
+}
+
+export function compileBound(bound: RangeBound | undefined): CompiledBound | undefined {
+  return bound === undefined ? undefined : { ...compileValue(bound.value), open: bound.open };
+}
+
+export interface Limits {
+  readonly start: string;
+  /** Undefined if the range has no upper limit. */
+  readonly end: string | undefined;
+}
+
+export interface LimitedPart {
+  readonly type: FieldType;
+  readonly descending: boolean;
+  readonly prefix: boolean;
+  /** The lower limit of non-NULL values. It is empty for integer handles, which are never NULL. */
+  readonly minimum: typeof MIN_NOT_NULL | '';
+}
+
+/** Returns undefined if the range is empty. */
+export function boundLimits(
+  low: CompiledBound | undefined,
+  high: CompiledBound | undefined,
+  part: LimitedPart,
+  context: EvaluationContext,
+  encode: (value: Datum) => string,
+): Limits | undefined {
+  const lower = low === undefined ? undefined : evaluateBound(low, part.type, context, 'below');
+  const upper = high === undefined ? undefined : evaluateBound(high, part.type, context, 'above');
+  if (lower === null || upper === null) return undefined;
+  if (lower?.kind === 'above' || upper?.kind === 'below') return undefined;
+  // The collation may sort two letters as one, so a prefix does not determine a value's position.
+  if (part.prefix && part.type.collation.stored !== undefined) {
+    return part.descending ? { start: '', end: DESCENDING_NULL } : { start: part.minimum, end: undefined };
+  }
+  const lowKey = lower?.kind === 'value' ? encode(lower.floor) : undefined;
+  const highKey = upper?.kind === 'value' ? encode(upper.floor) : undefined;
+  const skipLow = lower?.kind === 'value' && !part.prefix && ((low?.open ?? false) || !lower.exact);
+  if (highKey !== undefined && isPadded(part.type)) {
+    const end = beforeSpace(highKey, part);
+    return part.descending
+      ? { start: end, end: lowKey === undefined ? DESCENDING_NULL : after(lowKey) }
+      : { start: lowKey ?? part.minimum, end };
+  }
+  const keepHigh = upper?.kind === 'value' && (part.prefix || !(high?.open ?? false) || !upper.exact);
+  if (part.descending) {
+    return {
+      start: highKey === undefined ? '' : keepHigh ? highKey : after(highKey),
+      end: lowKey === undefined ? DESCENDING_NULL : skipLow ? lowKey : after(lowKey),
+    };
+  }
+  return {
+    start: lowKey === undefined ? part.minimum : skipLow ? after(lowKey) : lowKey,
+    end: highKey === undefined ? undefined : keepHigh ? after(highKey) : highKey,
+  };
+}
+
+/**
+ * Returns the upper limit for a PAD SPACE collation. A string that continues with a control character compares less
+ * than the bound, which is padded with spaces. Its key sorts after the bound's key, but before the key of the bound
+ * followed by a space.
+ */
+function beforeSpace(key: string, { type, descending }: LimitedPart): string {
+  const encoded = descending ? invertBytes(key) : key;
+  const { sortKey } = type.collation;
+  const space = sortKey(' .').slice(0, -sortKey('.').length);
+  const end = encoded[0] + encodeBytes(decodeBytes(encoded, 1).value + space);
+  return descending ? invertBytes(end) : end;
+}
+
+/** Sorts `keys` in place, and returns them without duplicates. */
+export function ascending(keys: string[]): readonly string[] {
+  keys.sort((left, right) => (left < right ? -1 : 1));
+  return keys.filter((key, i) => i === 0 || key !== keys[i - 1]);
+}
+
+/** Returns the end of the range of keys with this prefix. */
+export function after(key: string): string {
+  return prefixNextKey(key as Key) ?? `${key}\xff`;
+}
+
+const CONTROL = /[\0-\x1f]/;
+
+/**
+ * Returns null if the bound is NULL, which matches nothing. `unbounded` is returned for a string that cannot be used as
+ * a key bound.
+ */
+export function evaluateBound(
+  bound: CompiledBound,
+  column: FieldType,
+  context: EvaluationContext,
+  unbounded: 'below' | 'above',
+): KeyBound | null {
+  const value = bound.value(NO_ROW, context);
+  if (value === null) return null;
+  if (typeof value === 'string' && isPadded(column) && CONTROL.test(value)) return { kind: unbounded };
+  // Beyond 2^53, several integers convert to the same double, so the range is widened to include them all.
+  if (column.class === 'int' && bound.type.class === 'real' && Math.abs(value as number) > Number.MAX_SAFE_INTEGER) {
+    const margin = Math.abs(value as number) * Number.EPSILON;
+    return keyBound((value as number) + (unbounded === 'below' ? -margin : margin), bound.type, column);
+  }
+  return keyBound(value, bound.type, column);
+}
+
+/** Returns the parts of the ranges that lie within `limits`. */
+export function within(ranges: readonly KeyRange[], limits: KeyRange): readonly KeyRange[] {
+  return ranges
+    .map(({ start, end }) => ({
+      start: start > limits.start ? start : limits.start,
+      end: end === undefined || (limits.end !== undefined && limits.end < end) ? limits.end : end,
+    }))
+    .filter(({ start, end }) => end === undefined || start < end);
+}

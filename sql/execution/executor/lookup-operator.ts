@@ -1,0 +1,177 @@
+/**
+ * An index lookup with both the index scan and the table reads pushed down to the stores. Index entries are taken in
+ * growing groups. Each group's records are read in key order and then restored to index order. With asynchronous
+ * stores, a bounded number of groups is prefetched, starting after the first group.
+ */
+
+import {
+  chain,
+  defined,
+  isPromise,
+  type Key,
+  type KeyRange,
+  nextKey,
+  reportIfBug,
+  type ValueOrPromise,
+} from '../../../base/index.ts';
+import {
+  type Batch,
+  type Datum,
+  emptyVectors,
+  encodeIntHandle,
+  type FieldType,
+  type Operator,
+} from '../../../engine/index.ts';
+import type { DagStream } from '../../../tikv-lite/index.ts';
+import type { PhysicalLookup } from '../../planning/plan/physical-plan.ts';
+import { tableCodec } from '../../schema/table/table-codec.ts';
+import type { OpenDag } from './dag-parameters.ts';
+import type { ExecutionContext } from './execution-context.ts';
+import type { CompiledReader } from './reader-operator.ts';
+import { batchOf } from './table-access.ts';
+
+/** The initial and maximum number of entries in a group. */
+const FIRST_GROUP = 256;
+const MAX_GROUP = 2048;
+/** The maximum number of groups prefetched in addition to the current one. */
+const MAX_AHEAD = 3;
+
+type Handle = number | bigint;
+
+/** The rows of a group in index order, or null after the last group. */
+type Group = Batch | null;
+
+export class LookupOperator implements Operator {
+  readonly output: readonly FieldType[];
+  readonly #reader: CompiledReader;
+  readonly #lookup: PhysicalLookup;
+  readonly #context: ExecutionContext;
+  readonly #recordPrefix: Key;
+  #openDag: OpenDag | undefined;
+  #entries: DagStream | undefined;
+  /** The last group of entries requested. The next request is chained to it. */
+  #gathering: ValueOrPromise<readonly Handle[]> = [];
+  #groupSize = FIRST_GROUP;
+  #isAtEnd = false;
+  readonly #ahead: ValueOrPromise<Group>[] = [];
+  #maxAhead = 0;
+
+  constructor(reader: CompiledReader, lookup: PhysicalLookup, context: ExecutionContext) {
+    this.#reader = reader;
+    this.#lookup = lookup;
+    this.#context = context;
+    this.output = reader.output;
+    this.#recordPrefix = tableCodec(reader.plan.scan.table).recordPrefix;
+  }
+
+  open(): void {
+    const { ranges, start } = this.#reader;
+    this.#openDag = start(this.#context);
+    this.#entries = this.#openDag(this.#lookup.dag, ranges(this.#context));
+  }
+
+  next(): ValueOrPromise<Batch | null> {
+    for (;;) {
+      this.#context.evaluation.checkInterrupted();
+      const group = this.#ahead.shift() ?? this.#nextGroup();
+      if (isPromise(group)) {
+        this.#askAhead();
+        return group.then((late) => (this.#isEmpty(late) ? this.next() : late));
+      }
+      if (!this.#isEmpty(group)) return group;
+    }
+  }
+
+  /** Returns whether the group has no rows but is not the end. It also widens the prefetch window. */
+  #isEmpty(group: Group): boolean {
+    this.#maxAhead = Math.min(MAX_AHEAD, this.#maxAhead * 2 + 1);
+    return group !== null && group.length === 0;
+  }
+
+  #askAhead(): void {
+    while (this.#ahead.length < this.#maxAhead && !this.#isAtEnd) {
+      const group = this.#nextGroup();
+      // The error is reported when the group is awaited.
+      if (isPromise(group)) group.catch(reportIfBug);
+      this.#ahead.push(group);
+    }
+  }
+
+  #nextGroup(): ValueOrPromise<Group> {
+    const size = this.#groupSize;
+    this.#groupSize = Math.min(MAX_GROUP, size * 2);
+    this.#gathering = chain(this.#gathering, () => this.#gather([], size));
+    return chain(this.#gathering, (handles) => (handles.length === 0 ? null : this.#records(handles)));
+  }
+
+  /** Collects the handles of about `size` entries. */
+  #gather(handles: Handle[], size: number): ValueOrPromise<readonly Handle[]> {
+    while (handles.length < size && !this.#isAtEnd) {
+      const batch = this.#entries?.next() ?? null;
+      if (isPromise(batch)) return batch.then((late) => this.#gather(this.#take(handles, late), size));
+      this.#take(handles, batch);
+    }
+    return handles;
+  }
+
+  #take(handles: Handle[], batch: Batch | null): Handle[] {
+    if (batch === null) this.#isAtEnd = true;
+    else for (const handle of batch.columns.at(-1)?.values ?? []) handles.push(handle as Handle);
+    return handles;
+  }
+
+  #records(handles: readonly Handle[]): ValueOrPromise<Group> {
+    const keys = handles.map((handle) => `${this.#recordPrefix}${encodeIntHandle(handle)}` as Key).sort(compareKeys);
+    const ranges = keys.map((start): KeyRange => ({ start, end: nextKey(start) }));
+    const rows = defined(this.#openDag, 'the lookup is open')(this.#reader.plan.dag, ranges);
+    const collected = this.#collect(rows, []);
+    const finish = (batches: readonly Batch[]): ValueOrPromise<Group> =>
+      chain(rows.close(), () => inOrder(handles, batches, this.output));
+    return chain(collected, finish);
+  }
+
+  #collect(rows: DagStream, batches: Batch[]): ValueOrPromise<readonly Batch[]> {
+    for (;;) {
+      const batch = rows.next();
+      if (isPromise(batch)) {
+        return batch.then((late) => {
+          if (late === null) return batches;
+          batches.push(late);
+          return this.#collect(rows, batches);
+        });
+      }
+      if (batch === null) return batches;
+      batches.push(batch);
+    }
+  }
+
+  close(): ValueOrPromise<void> {
+    this.#isAtEnd = true;
+    this.#ahead.length = 0;
+    return this.#entries?.close();
+  }
+}
+
+function compareKeys(left: Key, right: Key): number {
+  return left < right ? -1 : left > right ? 1 : 0;
+}
+
+/** Returns the rows of `batches` in the order of `handles`, without their last column, which is the handle. */
+function inOrder(handles: readonly Handle[], batches: readonly Batch[], types: readonly FieldType[]): Batch {
+  const places = new Map<Handle, { readonly batch: Batch; readonly row: number }>();
+  for (const batch of batches) {
+    const column = batch.columns.at(-1)?.values ?? [];
+    for (let row = 0; row < batch.length; row++) places.set(column[row] as Handle, { batch, row });
+  }
+  const vectors = emptyVectors(types.length);
+  let length = 0;
+  for (const handle of handles) {
+    const place = places.get(handle);
+    if (place === undefined) continue;
+    length++;
+    for (let i = 0; i < vectors.length; i++) {
+      (vectors[i] as Datum[]).push((place.batch.columns[i] as Batch['columns'][number]).values[place.row] as Datum);
+    }
+  }
+  return batchOf(vectors, types, length);
+}

@@ -1,0 +1,87 @@
+/**
+ * A hash join reads its right side first, whereas MySQL's nested loops read the outer table first. Applications rely on
+ * that order when they lock a parent row together with its children, so a statement that locks rows keeps it.
+ */
+
+import { chain, type ValueOrPromise } from '../../../base/index.ts';
+import { type Batch, type FieldType, HashJoin, type JoinOptions, type Operator } from '../../../engine/index.ts';
+import type { ExecutionContext } from './execution-context.ts';
+
+/** `isLeftOuter` tells that a nested-loop join would begin with the left side. */
+export function hashJoin(
+  left: Operator,
+  right: Operator,
+  options: JoinOptions,
+  { locks, evaluation }: ExecutionContext,
+  isLeftOuter: boolean,
+): Operator {
+  if (locks === undefined || !isLeftOuter || options.kind === 'right')
+    return new HashJoin(left, right, options, evaluation);
+  const outer = new ReadAhead(left);
+  return new HashJoin(outer, new After(outer, right), options, evaluation);
+}
+
+/** Can read its first batch before it is asked for it. */
+class ReadAhead implements Operator {
+  readonly output: readonly FieldType[];
+  readonly #source: Operator;
+  #first: Batch | null | undefined;
+  #hasBegun = false;
+
+  constructor(source: Operator) {
+    this.output = source.output;
+    this.#source = source;
+  }
+
+  open(): ValueOrPromise<void> {
+    this.#first = undefined;
+    this.#hasBegun = false;
+    return this.#source.open();
+  }
+
+  /** Returns whether there is a row. */
+  begin(): ValueOrPromise<boolean> {
+    if (this.#hasBegun) return this.#first !== null;
+    this.#hasBegun = true;
+    return chain(this.#source.next(), (first) => {
+      this.#first = first;
+      return first !== null;
+    });
+  }
+
+  next(): ValueOrPromise<Batch | null> {
+    const first = this.#first;
+    this.#hasBegun = true;
+    if (first !== null) this.#first = undefined;
+    return first === undefined ? this.#source.next() : first;
+  }
+
+  close(): ValueOrPromise<void> {
+    return this.#source.close();
+  }
+}
+
+/** Reads `source` only after the outer side has returned a row. */
+class After implements Operator {
+  readonly output: readonly FieldType[];
+  readonly #outer: ReadAhead;
+  readonly #source: Operator;
+
+  constructor(outer: ReadAhead, source: Operator) {
+    this.output = source.output;
+    this.#outer = outer;
+    this.#source = source;
+  }
+
+  open(): ValueOrPromise<void> {
+    return this.#source.open();
+  }
+
+  next(): ValueOrPromise<Batch | null> {
+    return chain(this.#outer.begin(), (hasRows) => (hasRows ? this.#source.next() : null));
+  }
+
+  close(): ValueOrPromise<void> {
+    return this.#source.close();
+  }
+}

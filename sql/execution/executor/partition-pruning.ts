@@ -1,0 +1,270 @@
+/**
+ * Partition pruning at execution time. Conditions become key ranges, as for an index on the partitioning columns. RANGE
+ * and LIST partitions are looked up in those ranges. For other schemes, the partition function is evaluated for each
+ * value, if there are few enough.
+ */
+
+import { defined } from '../../../base/index.ts';
+import {
+  type ColumnInfo,
+  canonicalInt,
+  type DateTime,
+  type Datum,
+  type EvaluationContext,
+  encodeKeyDatum,
+  type FieldType,
+  type PartitioningInfo,
+  partitionLeaves,
+  SqlError,
+  type TableInfo,
+  timestampToUtc,
+} from '../../../engine/index.ts';
+import type { KeyCondition, PartitionAccess } from '../../planning/plan/physical-plan.ts';
+import { type Chooser, partitionFunction, rangeOf, valueFunction } from '../../schema/partition/partition-function.ts';
+import { compileKeyCondition, type KeySpace } from './key-conditions.ts';
+import { END, type Interval, type KeyTree } from './key-intervals.ts';
+import { after, MIN_NOT_NULL } from './key-limits.ts';
+
+/** Returns positions in the table's `partitionLeaves`, in ascending order. */
+export type PartitionChoice = (context: EvaluationContext) => readonly number[];
+
+/** Returns the positions of partitions, or of the subpartitions within each, or undefined for all. */
+type PartChoice = (context: EvaluationContext) => ReadonlySet<number> | undefined;
+
+export function compilePartitions(table: TableInfo, access: PartitionAccess): PartitionChoice {
+  const partitioning = defined(table.partitioning, 'partition pruning is applied to a partitioned table');
+  const leaves = partitionLeaves(partitioning);
+  const named = access.named ?? leaves.map((_, at) => at);
+  const { partitions, subpartitions } = partitionFunction(table);
+  const outer = compileChoice(table, partitions, partitioning.partitions.length, access.condition);
+  const inner =
+    subpartitions && compileChoice(table, subpartitions, subpartitionCount(partitioning), access.subcondition);
+  if (outer === undefined && inner === undefined) return () => named;
+  return (context) => {
+    const chosen = outer?.(context);
+    const within = inner?.(context);
+    return named.filter((at) => {
+      const { partition, subpartition } = leaves[at] as (typeof leaves)[number];
+      return (chosen?.has(partition) ?? true) && (within?.has(subpartition) ?? true);
+    });
+  };
+}
+
+function subpartitionCount({ partitions }: PartitioningInfo): number {
+  return partitions[0]?.subpartitions.length ?? 0;
+}
+
+function compileChoice(
+  table: TableInfo,
+  chooser: Chooser,
+  count: number,
+  condition: KeyCondition | undefined,
+): PartChoice | undefined {
+  if (condition === undefined) return undefined;
+  const columns = chooser.offsets.map((offset) => table.columns[offset] as ColumnInfo);
+  const parts = columns.map(({ type }) => ({ type, descending: false, prefix: false, minimum: MIN_NOT_NULL }) as const);
+  const isDirect = chooser.expression === undefined || chooser.expression.kind === 'column';
+  const { method } = chooser.rule;
+  const byKeys = isDirect && (method === 'range' || method === 'list');
+  const types = byKeys ? chooser.types : parts.map(({ type }) => type);
+  const space = (seen: SeenValues | undefined): KeySpace => ({
+    parts,
+    encode: (part, value, zone) => {
+      const type = types[part] as FieldType;
+      const isStamp = value !== null && parts[part]?.type.name === 'timestamp';
+      const stored = isStamp ? timestampToUtc(value as DateTime, zone) : value;
+      const key = encodeKeyDatum(stored, type);
+      seen?.add(part, key, stored);
+      return key;
+    },
+  });
+  if (byKeys) {
+    const tree = compileKeyCondition(condition, space(undefined));
+    return (context) => {
+      const found = tree(context);
+      return found === undefined ? undefined : partsIn(chooser, keysOf('', found, 0));
+    };
+  }
+  const seen = new SeenValues();
+  const tree = compileKeyCondition(condition, space(seen));
+  const walk = new ValueWalk(chooser, columns, count);
+  return (context) => {
+    seen.clear();
+    const found = tree(context);
+    return found === undefined ? undefined : walk.partsOf(found, seen);
+  };
+}
+
+/* ------------------------------------------------------------------ ranges of keys */
+
+interface Keys {
+  readonly start: string;
+  readonly end: string;
+}
+
+/** Returns the key ranges of a tree from `part` on. `prefix` encodes the earlier parts. */
+function keysOf(prefix: string, tree: KeyTree | undefined, part: number): readonly Keys[] {
+  if (tree?.part !== part) return [{ start: prefix, end: prefix + END }];
+  return tree.intervals.flatMap((interval) => {
+    const { start, end, isPoint, next } = interval;
+    if (isPoint && next !== undefined) return keysOf(prefix + start, next, part + 1);
+    return [{ start: prefix + start, end: prefix + end }];
+  });
+}
+
+function partsIn({ rule, bounds, listed }: Chooser, ranges: readonly Keys[]): ReadonlySet<number> {
+  const found = new Set<number>();
+  if (rule.method === 'list') {
+    for (const [key, at] of listed) {
+      if (!found.has(at) && ranges.some(({ start, end }) => key >= start && key < end)) found.add(at);
+    }
+    return found;
+  }
+  for (const { start, end } of ranges) {
+    const first = rangeOf(bounds, start);
+    if (first < 0) continue;
+    // The range ends in the first partition whose bound is not below the range's end.
+    for (let at = first; at < bounds.length; at++) {
+      found.add(at);
+      if ((bounds[at] as string) >= end) break;
+    }
+  }
+  return found;
+}
+
+/* ------------------------------------------------------------------ values */
+
+/** The longest range whose values are enumerated, as in MySQL. */
+const MAX_WALK = 32;
+const MAX_ROWS = 4096;
+
+/** Monotonic functions. Some return NULL for invalid dates. */
+const GROWING: ReadonlyMap<string, { readonly mayBeNull: boolean }> = new Map([
+  ['year', { mayBeNull: false }],
+  ['to_days', { mayBeNull: true }],
+  ['to_seconds', { mayBeNull: true }],
+  ['unix_timestamp', { mayBeNull: false }],
+]);
+
+interface Bound {
+  readonly value: Datum;
+  readonly isIncluded: boolean;
+}
+
+/**
+ * The values that the conditions of one execution have encoded. The ends of an interval cannot be decoded, because the
+ * successor of a key need not be the key of a value.
+ */
+class SeenValues {
+  readonly #byKey = new Map<string, Datum>();
+  readonly #bySuccessor = new Map<string, Datum>();
+
+  clear(): void {
+    this.#byKey.clear();
+    this.#bySuccessor.clear();
+  }
+
+  add(part: number, key: string, value: Datum): void {
+    this.#byKey.set(`${part}:${key}`, value);
+    this.#bySuccessor.set(`${part}:${after(key)}`, value);
+  }
+
+  at(part: number, key: string): Datum | undefined {
+    return this.#byKey.get(`${part}:${key}`);
+  }
+
+  /** Returns undefined if that end of the interval is open or NULL. */
+  bound(part: number, interval: Interval, side: 'start' | 'end'): Bound | undefined {
+    const own = this.at(part, interval[side]);
+    const value = own ?? this.#bySuccessor.get(`${part}:${interval[side]}`) ?? null;
+    return value === null ? undefined : { value, isIncluded: (own !== undefined) === (side === 'start') };
+  }
+}
+
+class ValueWalk {
+  readonly #chooser: Chooser;
+  readonly #columns: readonly ColumnInfo[];
+  readonly #count: number;
+
+  constructor(chooser: Chooser, columns: readonly ColumnInfo[], count: number) {
+    this.#chooser = chooser;
+    this.#columns = columns;
+    this.#count = count;
+  }
+
+  /** Returns the partitions, or undefined if the values are too many or unknown. */
+  partsOf(tree: KeyTree, seen: SeenValues): ReadonlySet<number> | undefined {
+    const found = new Set<number>();
+    const row: Datum[] = [];
+    let rows = 0;
+    const visit = (at: KeyTree | undefined, part: number): boolean => {
+      if (part === this.#columns.length) {
+        const chosen = this.#choose(row);
+        if (chosen >= 0) found.add(chosen);
+        return ++rows <= MAX_ROWS && found.size < this.#count;
+      }
+      if (at?.part !== part) return false;
+      const offset = this.#chooser.offsets[part] as number;
+      return at.intervals.every((interval) => {
+        const values = this.#valuesOf(interval, part, seen);
+        if (values === undefined) return this.#columns.length === 1 && this.#growing(interval, seen, found);
+        return values.every((value) => {
+          row[offset] = value;
+          return visit(interval.next, part + 1);
+        });
+      });
+    };
+    return visit(tree, 0) ? found : undefined;
+  }
+
+  /** No stored row has a value for which the partition function fails, for example by overflowing. */
+  #choose(row: readonly Datum[]): number {
+    try {
+      return this.#chooser.choose(row);
+    } catch (error) {
+      if (error instanceof SqlError) return -1;
+      throw error;
+    }
+  }
+
+  /** Enumerates an interval's values. Returns undefined if there are too many. */
+  #valuesOf(interval: Interval, part: number, seen: SeenValues): readonly Datum[] | undefined {
+    const point = interval.isPoint ? seen.at(part, interval.start) : undefined;
+    if (point !== undefined) return [point];
+    const [low, high] = [seen.bound(part, interval, 'start'), seen.bound(part, interval, 'end')];
+    if (this.#columns[part]?.type.class !== 'int' || low === undefined || high === undefined) return undefined;
+    const first = BigInt(low.value as number | bigint) + (low.isIncluded ? 0n : 1n);
+    const length = BigInt(high.value as number | bigint) + (high.isIncluded ? 1n : 0n) - first;
+    if (length > MAX_WALK) return undefined;
+    return Array.from({ length: Number(length) }, (_, i) => canonicalInt(first + BigInt(i)));
+  }
+
+  /**
+   * Adds the partitions for a date range under a monotonic partition function. Returns false if the function is not
+   * one.
+   */
+  #growing(interval: Interval, seen: SeenValues, found: Set<number>): boolean {
+    const { expression, rule, offsets, types } = this.#chooser;
+    if (expression?.kind !== 'call' || (rule.method !== 'range' && rule.method !== 'list')) return false;
+    const growth = GROWING.get(expression.name);
+    const [argument] = expression.args;
+    const offset = offsets[0] as number;
+    if (growth === undefined || argument?.kind !== 'column' || argument.type.class !== 'datetime') return false;
+    const value = valueFunction(expression);
+    // The function is monotonic only within its domain. It gives NULL or 0 outside, where a bound counts as open.
+    const keyOf = (side: 'start' | 'end'): string | undefined => {
+      const bound = seen.bound(0, interval, side);
+      const date = bound?.value as DateTime | undefined;
+      if (date?.epochDay === undefined) return undefined;
+      const row: Datum[] = [];
+      row[offset] = side === 'end' && bound?.isIncluded === false ? (date.plus(0, -1) ?? date) : date;
+      const result = value(row);
+      return result === null || result === 0 ? undefined : encodeKeyDatum(result, types[0] as FieldType);
+    };
+    const ranges = [{ start: keyOf('start') ?? MIN_NOT_NULL, end: (keyOf('end') ?? '') + END }];
+    const nothing = encodeKeyDatum(null, types[0] as FieldType);
+    if (growth.mayBeNull || interval.start < MIN_NOT_NULL) ranges.push({ start: nothing, end: MIN_NOT_NULL });
+    for (const at of partsIn(this.#chooser, ranges)) found.add(at);
+    return true;
+  }
+}

@@ -1,0 +1,26 @@
+/** Evaluates expressions ahead of their turn to predict the keys that a statement will use. It leaves no trace. */
+
+import { deriveEvaluation, type EvaluationContext, SqlError } from '../../../engine/index.ts';
+import { RowSkipped } from '../../schema/table/table-rules.ts';
+
+export function withoutWarnings(evaluation: EvaluationContext): EvaluationContext {
+  return deriveEvaluation(evaluation, { defer: () => undefined });
+}
+
+/**
+ * Returns the predictions for the rows from `from` to `end`, up to the first row that has none or fails. The statement
+ * raises that row's error when it reaches the row.
+ */
+export function predictLeading<T>(from: number, end: number, predict: (at: number) => T | undefined): T[] {
+  const predictions: T[] = [];
+  try {
+    for (let at = from; at < end; at++) {
+      const prediction = predict(at);
+      if (prediction === undefined) break;
+      predictions.push(prediction);
+    }
+  } catch (error) {
+    if (!(error instanceof SqlError || error instanceof RowSkipped)) throw error;
+  }
+  return predictions;
+}

@@ -1,0 +1,220 @@
+/**
+ * Scans many small ranges, such as those of an IN list. Entries are collected across ranges before decoding, and each
+ * batch's records are fetched together. If every range is a single full key, a batch get is used. Rows are returned in
+ * key order. A scan with a lock of its own uses `ScanOperator` instead.
+ */
+
+import { chain, isPromise, type KeyRange, type KvPair, reportIfBug, type ValueOrPromise } from '../../../base/index.ts';
+import { type Batch, emptyVectors, type FieldType, type Operator } from '../../../engine/index.ts';
+import type { Scanner } from '../../../tikv-lite/index.ts';
+import { BATCH_BYTES, KeyListScanner, KeyQueue } from '../../../tikv-lite/index.ts';
+import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
+import { countPairs } from './examined-rows.ts';
+import type { ExecutionContext } from './execution-context.ts';
+import type { CompiledScan } from './scan-operator.ts';
+import { batchOf, gather } from './table-access.ts';
+
+const FIRST_BATCH = 128;
+/** The rows to read initially per wanted row, if conditions filter out an unknown share. */
+export const READ_PER_WANTED = 8;
+const MAX_BATCH = 1024;
+/**
+ * The first page size for a range, and its growth factor. Most ranges are tiny, and large pages make the store read
+ * whole files.
+ */
+const FIRST_OF_RANGE = 64;
+const GROWTH = 4;
+/** The number of ranges whose first pages are read from disk concurrently. */
+const MAX_AHEAD = 16;
+/** The maximum number of ranges that are read from the cache in one call. */
+const MAX_KNOWN = 128;
+
+export function hasManyRanges({ lock, ranges, givenBy }: PhysicalScan): boolean {
+  if (lock !== undefined) return false;
+  return (
+    givenBy !== undefined || ranges.condition !== undefined || ranges.points.some(({ values }) => values.length > 1)
+  );
+}
+
+interface StartedScan {
+  readonly scanner: Scanner;
+  readonly page: ValueOrPromise<readonly KvPair[]>;
+}
+
+export class RangesOperator implements Operator {
+  readonly output: readonly FieldType[];
+  readonly #scan: CompiledScan;
+  readonly #context: ExecutionContext;
+  #ranges: readonly KeyRange[] = [];
+  #at = 0;
+  #scanner: Scanner | undefined;
+  /** The prefetched scans of the following ranges. */
+  #ahead: StartedScan[] = [];
+  /** The next page size for the current range. */
+  #pageSize = FIRST_OF_RANGE;
+  #batchSize: number;
+  /** The index of the first range that was not prefetched from remote stores. */
+  #prefetchedEnd = 0;
+  /** The size of the values in the batch that is being filled. */
+  #batchBytes = 0;
+  /** The size of the values in the last page that had any. It is undefined before the first page. */
+  #pageBytes: number | undefined;
+  /** The records of the index entries that were read. */
+  readonly #records = new KeyQueue();
+
+  constructor(scan: CompiledScan, context: ExecutionContext, wanted: number) {
+    this.#scan = scan;
+    this.#context = context;
+    this.output = scan.output;
+    this.#batchSize = Math.max(
+      1,
+      Math.min(FIRST_BATCH, scan.plan.conditions.length === 0 ? wanted : wanted * READ_PER_WANTED),
+    );
+  }
+
+  open(): void {
+    const ranges = this.#scan.ranges(this.#context);
+    this.#ranges = this.#scan.plan.reverse ? ranges.toReversed() : ranges;
+  }
+
+  next(): ValueOrPromise<Batch | null> {
+    for (;;) {
+      this.#context.evaluation.checkInterrupted();
+      if (!this.#records.isEmpty) return chain(this.#readRecords(), (rows) => rows ?? this.next());
+      this.#batchBytes = 0;
+      const pairs = this.#scan.hasWholeKeys ? this.#getKeys() : (this.#scanKnown() ?? this.#fill([]));
+      const batch = isPromise(pairs) ? pairs.then((late) => this.#answer(late)) : this.#answer(pairs);
+      if (isPromise(batch)) return batch.then((late) => (late === undefined ? this.next() : late));
+      if (batch !== undefined) return batch;
+    }
+  }
+
+  /** Returns the pairs for the next batch of keys, or undefined after the last key. */
+  #getKeys(): ValueOrPromise<readonly KvPair[] | undefined> {
+    this.#scanner ??= new KeyListScanner(this.#context.reader, this.#ranges);
+    return chain(this.#scanner.next(this.#batchSize), (pairs) => (pairs.length === 0 ? undefined : pairs));
+  }
+
+  /** Reads all ranges in one call if they are few and cached, which is much cheaper than one by one. */
+  #scanKnown(): readonly KvPair[] | undefined {
+    const { length } = this.#ranges;
+    if (this.#at > 0 || this.#scanner !== undefined || length === 0 || length > MAX_KNOWN) return undefined;
+    if (this.#scan.plan.reverse) return undefined;
+    const pairs = this.#context.reader.scanCached?.(this.#ranges, this.#batchSize);
+    if (pairs !== undefined) this.#at = length;
+    return pairs;
+  }
+
+  /**
+   * Adds pairs from the current and following ranges until the batch is full. Returns undefined after the last range.
+   */
+  #fill(pairs: KvPair[]): ValueOrPromise<readonly KvPair[] | undefined> {
+    while (pairs.length < this.#batchSize && this.#batchBytes < BATCH_BYTES) {
+      const range = this.#ranges[this.#at];
+      if (range === undefined) return pairs.length === 0 ? undefined : pairs;
+      const prefetched = this.#scanner === undefined && this.#at >= this.#prefetchedEnd ? this.#prefetch() : undefined;
+      if (prefetched !== undefined) return prefetched.then(() => this.#fill(pairs));
+      const wanted = Math.min(this.#pageSize, this.#batchSize - pairs.length);
+      const page = this.#scanner === undefined ? this.#begin(range, wanted) : this.#scanner.next(wanted);
+      if (isPromise(page)) {
+        return page.then((late) => {
+          this.#take(pairs, late);
+          return this.#fill(pairs);
+        });
+      }
+      this.#take(pairs, page);
+    }
+    return pairs;
+  }
+
+  /** Fetches the first pages of the following ranges from remote stores, with one request per region. */
+  #prefetch(): Promise<void> | undefined {
+    const { prefetcher } = this.#context.reader;
+    const count = Math.min(this.#batchSize, this.#ranges.length - this.#at);
+    if (prefetcher?.hasRanges !== true || count < 2) {
+      this.#prefetchedEnd = Number.POSITIVE_INFINITY;
+      return undefined;
+    }
+    const ranges = this.#ranges.slice(this.#at, this.#at + count);
+    const limit = Math.min(FIRST_OF_RANGE, this.#batchSize);
+    return prefetcher.ranges(ranges, limit, this.#scan.plan.reverse, this.#scan.lookup).then((pages) => {
+      this.#prefetchedEnd = this.#at + (pages.length > 0 ? pages.length : MAX_AHEAD);
+    });
+  }
+
+  /** Returns the range's first page. If that needs a disk read, the following ranges are prefetched too. */
+  #begin(range: KeyRange, wanted: number): ValueOrPromise<readonly KvPair[]> {
+    const { scanner, page } = this.#ahead.shift() ?? this.#start(range, wanted);
+    this.#scanner = scanner;
+    if (!isPromise(page) || this.#ahead.length > 0) return page;
+    const last = Math.min(this.#ranges.length, this.#prefetchedEnd, this.#at + Math.min(this.#rangesAtOnce(), wanted));
+    for (let at = this.#at + 1; at < last; at++) this.#ahead.push(this.#start(this.#ranges[at] as KeyRange, wanted));
+    return page;
+  }
+
+  /** Records can be wide, so several of their ranges are read at once only after a page has shown their size. */
+  #rangesAtOnce(): number {
+    if (this.#scan.plan.index !== undefined) return MAX_AHEAD;
+    return this.#pageBytes === undefined ? 1 : Math.min(MAX_AHEAD, Math.ceil(BATCH_BYTES / this.#pageBytes));
+  }
+
+  #start(range: KeyRange, wanted: number): StartedScan {
+    const scanner = this.#context.reader.scan(range, { reverse: this.#scan.plan.reverse, limit: wanted });
+    const page = scanner.next(wanted);
+    // The error is reported when the page is awaited.
+    if (isPromise(page)) page.catch(reportIfBug);
+    return { scanner, page };
+  }
+
+  #take(pairs: KvPair[], page: readonly KvPair[]): void {
+    let bytes = 0;
+    for (const pair of page) {
+      pairs.push(pair);
+      bytes += pair.value.length;
+    }
+    this.#batchBytes += bytes;
+    this.#pageBytes = bytes > 0 ? bytes : (this.#pageBytes ?? 0);
+    if (page.length > 0) {
+      this.#pageSize *= GROWTH;
+      return;
+    }
+    this.#scanner?.close();
+    this.#scanner = undefined;
+    this.#pageSize = FIRST_OF_RANGE;
+    this.#at++;
+  }
+
+  /** Returns null at the end, and undefined if no row passes. */
+  #answer(pairs: readonly KvPair[] | undefined): ValueOrPromise<Batch | null | undefined> {
+    if (pairs === undefined) return null;
+    countPairs(this.#context.statement, pairs);
+    if (pairs.length >= this.#batchSize) this.#batchSize = Math.min(MAX_BATCH, this.#batchSize * 2);
+    if (!this.#scan.lookup) return this.#decode(pairs);
+    const { plan, codec } = this.#scan;
+    const index = codec.indexCodec(plan.index as NonNullable<typeof plan.index>);
+    this.#records.fill(pairs.map(({ key, value }) => codec.recordKey(index.decodeHandle(key, value))));
+    return this.#readRecords();
+  }
+
+  #readRecords(): ValueOrPromise<Batch | undefined> {
+    return chain(this.#records.read(this.#context.reader), (records) => this.#decode(records));
+  }
+
+  #decode(pairs: readonly KvPair[]): Batch | undefined {
+    const { append, output, predicate } = this.#scan;
+    const { evaluation } = this.#context;
+    const vectors = emptyVectors(output.length);
+    for (const { key, value } of pairs) append(vectors, key, value, evaluation.timeZone);
+    const batch = batchOf(vectors, output, pairs.length);
+    const rows = predicate?.select(batch, evaluation);
+    const passed = rows === undefined ? batch : gather(batch, rows);
+    return passed.length === 0 ? undefined : passed;
+  }
+
+  close(): void {
+    this.#scanner?.close();
+    this.#scanner = undefined;
+    for (const { scanner } of this.#ahead) scanner.close();
+    this.#ahead = [];
+  }
+}

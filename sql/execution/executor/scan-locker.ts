@@ -1,0 +1,264 @@
+/**
+ * The locks of one table or index scan.
+ *
+ * Under REPEATABLE READ the scan locks everything that it reads, so it reads no more than the plan above still wants.
+ * Under READ COMMITTED and with SKIP LOCKED it locks only the rows that pass its conditions, and only as they are taken.
+ */
+
+import {
+  chain,
+  defined,
+  isPromise,
+  type Key,
+  type KeyRange,
+  type KvPair,
+  type ValueOrPromise,
+} from '../../../base/index.ts';
+import type { Batch, EntryLayout, EvaluationContext } from '../../../engine/index.ts';
+import { type Reader, type Scanner, type ScanOptions, TransactionError } from '../../../tikv-lite/index.ts';
+import type { RowLock } from '../../planning/plan/logical-plan.ts';
+import { type PhysicalPlan, type PhysicalScan, physicalChildren } from '../../planning/plan/physical-plan.ts';
+import { LockingReader } from '../../schema/table/locking-reader.ts';
+import type { StatementLocks } from '../../schema/table/statement-locks.ts';
+import { inKeyOrder, keyLocks } from '../../schema/table/statement-locks.ts';
+import { tableCodec } from '../../schema/table/table-codec.ts';
+import { KEYS_PER_LOCK } from '../../schema/table/write-session.ts';
+import type { ExecutionContext } from './execution-context.ts';
+import { gather } from './table-access.ts';
+
+/** A scan that has gone through more rows than were wanted takes this share of that surplus in its next step. */
+const SURPLUS_SHARE = 0.25;
+
+const IMPLICIT_LOCK: RowLock = { kind: 'share', wait: 'wait' };
+
+/** Returns the lock of a table access: its own, or the shared lock that the statement takes on all that it reads. */
+export function lockOf(own: RowLock | undefined, locks: StatementLocks | undefined): RowLock | undefined {
+  return locks === undefined ? undefined : (own ?? (locks.locksReads ? IMPLICIT_LOCK : undefined));
+}
+
+export function waitTimeoutOf({ wait }: RowLock, locks: StatementLocks): number {
+  return wait === 'wait' ? locks.waitTimeoutMs : 0;
+}
+
+/** Returns whether the rows get pessimistic locks. An explicit shared lock needs them on stores that have no other. */
+export function takesKeyLocks(lock: RowLock, locks: StatementLocks): boolean {
+  return lock.kind === 'update' || (lock !== IMPLICIT_LOCK && !locks.hasSharedLocks);
+}
+
+/** Takes shared locks on the keys that no other transaction holds exclusively, and returns those keys. */
+export async function shareUnlocked(locks: StatementLocks, keys: readonly Key[]): Promise<readonly Key[]> {
+  for (let left = keys; ; ) {
+    try {
+      await locks.shareKeys(left, 0);
+      return left;
+    } catch (error) {
+      if (!(error instanceof TransactionError) || error.kind !== 'lock-not-available') throw error;
+      const { length } = left;
+      left = left.filter((key) => key !== error.key);
+      if (left.length === length) throw error;
+    }
+  }
+}
+
+/** Rows that have passed the conditions and are not locked yet. */
+interface Pending {
+  readonly batch: Batch;
+  /** The record key of each row. */
+  readonly keys: readonly Key[];
+  from: number;
+}
+
+export class ScanLocker {
+  readonly #locks: StatementLocks;
+  readonly #lock: RowLock;
+  readonly #plan: PhysicalScan;
+  readonly #evaluation: EvaluationContext;
+  /** Undefined if the reads neither lock nor wait. */
+  readonly #reader: LockingReader | undefined;
+  /** All that is read is locked. */
+  readonly #locksRanges: boolean;
+  /** The lookups of records take the pessimistic locks, because the rows are expected to pass. */
+  readonly #claimsRecords: boolean;
+  readonly #wanted: number;
+  #returned = 0;
+  /** The number of rows that have been locked. */
+  #locked = 0;
+  #pending: Pending | undefined;
+
+  /** `wanted` is the number of rows that the plan above is expected to take. */
+  static of(
+    plan: PhysicalScan,
+    context: ExecutionContext,
+    wanted: number,
+    readsKeys: boolean,
+    lookup?: EntryLayout,
+  ): ScanLocker | undefined {
+    const lock = lockOf(plan.lock, context.locks);
+    return (
+      lock && context.locks && new ScanLocker(plan, lock, context.locks, context.evaluation, wanted, readsKeys, lookup)
+    );
+  }
+
+  private constructor(
+    plan: PhysicalScan,
+    lock: RowLock,
+    locks: StatementLocks,
+    evaluation: EvaluationContext,
+    wanted: number,
+    hasWholeKeys: boolean,
+    lookup: EntryLayout | undefined,
+  ) {
+    this.#plan = plan;
+    this.#lock = lock;
+    this.#locks = locks;
+    this.#evaluation = evaluation;
+    this.#wanted = wanted;
+    const isOfRecords = plan.index === undefined;
+    const isSemiConsistent = lock.isSemiConsistent === true && !locks.locksGaps && isOfRecords && !hasWholeKeys;
+    const waits = lock.wait !== 'skip-locked' && !isSemiConsistent && locks.protectsRanges;
+    const mode = lock.kind === 'update' ? 'exclusive' : 'shared';
+    const waitTimeoutMs = waitTimeoutOf(lock, locks);
+    this.#reader = waits ? new LockingReader(locks, { mode, waitTimeoutMs, leavesRows: true, lookup }) : undefined;
+    this.#locksRanges = waits && locks.locksGaps;
+    const getsRecords = isOfRecords ? hasWholeKeys : !plan.covering;
+    const passes = hasWholeKeys || plan.conditions.length === 0;
+    this.#claimsRecords = this.#locksRanges && getsRecords && passes && takesKeyLocks(lock, locks);
+  }
+
+  scan(range: KeyRange, options: ScanOptions): Scanner {
+    return (this.#reader ?? this.#locks.first.reader).scan(range, options);
+  }
+
+  /** Whether `lockAhead` is possible: the stores are remote, and the scan locks the whole of each range. */
+  get locksAhead(): boolean {
+    if (this.#plan.reverse || this.#wanted !== Number.POSITIVE_INFINITY || !this.#locksRanges) return false;
+    const { transaction, first, hasSharedLocks } = this.#locks;
+    return hasSharedLocks && transaction.lockAhead !== undefined && first.reader.prefetcher?.hasRanges === true;
+  }
+
+  /**
+   * Reads and locks the leading ranges and their rows in batches, and returns the number of those ranges. The ranges must
+   * be disjoint, and the statement must be going to scan them all.
+   */
+  async lockAhead(ranges: readonly KeyRange[]): Promise<number> {
+    const codec = tableCodec(this.#plan.table);
+    const index = this.#plan.index && codec.indexCodec(this.#plan.index);
+    const recordKeyOf = ({ key, value }: KvPair): Key =>
+      index ? codec.recordKey(index.decodeHandle(key, value)) : key;
+    const locks = this.#locks;
+    const reader = defined(this.#reader, 'a scan that locks ranges has a locking reader');
+    await locks.releaseAhead();
+    const { ts, reader: view } = reader.view;
+    let previews = await reader.preview(ranges);
+    const isExclusive = takesKeyLocks(this.#lock, locks);
+    // The first range with rows is locked in the ordinary way, which gives the transaction its primary key.
+    const firstWithRows = previews.findIndex(({ pairs }) => pairs.length > 0);
+    const needsPrimary = isExclusive && locks.transaction.lockAhead?.isReady !== true && firstWithRows >= 0;
+    if (needsPrimary) previews = previews.slice(0, firstWithRows);
+    const keys = previews.flatMap(({ pairs }) => pairs.map(recordKeyOf));
+    const isLookup = this.#plan.index !== undefined && !this.#plan.covering;
+    if (isLookup) await view.prefetcher?.keys(keys);
+    const rowLocks = isLookup && !this.#claimsRecords ? keyLocks(keys, () => reader.mode) : [];
+    const rangeLocks = inKeyOrder([...previews.flatMap((preview) => preview.locks), ...rowLocks]);
+    if (!isExclusive || (await locks.lockAhead(keys))) await locks.lockRangesAhead(rangeLocks, ts);
+    return previews.length + (needsPrimary ? 1 : 0);
+  }
+
+  releaseAhead(): ValueOrPromise<void> {
+    return this.#locks.releaseAhead();
+  }
+
+  /** Reads the keys of a list, which are records or the entries of a unique index. */
+  get listReader(): Pick<Reader, 'batchGet'> {
+    return this.#plan.index === undefined ? this.recordReader : (this.#reader ?? this.#locks.first.reader);
+  }
+
+  get recordReader(): Pick<Reader, 'batchGet'> {
+    const reader = this.#reader;
+    if (reader === undefined || !this.#claimsRecords) return reader ?? this.#locks.first.reader;
+    if (this.#plan.index === undefined) return { batchGet: (keys, maxBytes) => reader.claimAll(keys, maxBytes) };
+    return { batchGet: (keys, maxBytes) => reader.claimExisting(keys, maxBytes) };
+  }
+
+  /** Whether `lockRows` needs the keys of the rows. */
+  get needsKeys(): boolean {
+    return takesKeyLocks(this.#lock, this.#locks) ? !this.#claimsRecords : !this.#locksRanges;
+  }
+
+  /** Returns how many pairs to read next, at most `batchSize`. */
+  pageSize(batchSize: number): number {
+    return this.#locksRanges ? Math.min(batchSize, this.#allowance()) : batchSize;
+  }
+
+  /** Counts the pairs of a page. */
+  countRead(pairs: number): void {
+    if (this.#locksRanges) this.#locked += pairs;
+  }
+
+  #allowance(): number {
+    const surplus = this.#locked - Math.min(this.#returned, this.#wanted);
+    return Math.max(1, this.#wanted - this.#returned, Math.floor(surplus * SURPLUS_SHARE));
+  }
+
+  get hasPending(): boolean {
+    return this.#pending !== undefined;
+  }
+
+  /** Returns the first of the rows that have passed the conditions, locked. `nextPending` returns the others. */
+  lockRows(batch: Batch, keys: readonly Key[] | undefined): ValueOrPromise<Batch | undefined> {
+    if (keys === undefined) {
+      this.#returned += batch.length;
+      return batch;
+    }
+    this.#pending = { batch, keys, from: 0 };
+    return this.nextPending();
+  }
+
+  /** Returns undefined if all rows were skipped. */
+  nextPending(): ValueOrPromise<Batch | undefined> {
+    const pending = this.#pending;
+    if (pending === undefined) return undefined;
+    const wanted = this.#locksRanges ? pending.keys.length : this.#allowance();
+    return chain(this.#lockPending(pending, wanted, []), (rows) => {
+      if (pending.from === pending.keys.length) this.#pending = undefined;
+      this.#returned += rows.length;
+      if (!this.#locksRanges) this.#locked += rows.length;
+      return rows.length === 0 ? undefined : gather(pending.batch, rows);
+    });
+  }
+
+  /** Appends the indexes of locked rows to `rows` until it has `wanted`. Later rows replace those that are skipped. */
+  #lockPending(pending: Pending, wanted: number, rows: number[]): ValueOrPromise<readonly number[]> {
+    for (;;) {
+      const { keys, from } = pending;
+      const end = Math.min(keys.length, from + wanted - rows.length, from + KEYS_PER_LOCK);
+      if (end <= from) return rows;
+      const asked = from === 0 && end === keys.length ? keys : keys.slice(from, end);
+      const taken = chain(this.#lockKeys(asked), (locked) => {
+        const held = locked.length === asked.length ? undefined : new Set(locked);
+        for (let i = from; i < end; i++) if (held?.has(keys[i] as Key) !== false) rows.push(i);
+        pending.from = end;
+        return end < keys.length ? this.#evaluation.yieldIfDue?.() : undefined;
+      });
+      if (isPromise(taken)) return taken.then(() => this.#lockPending(pending, wanted, rows));
+    }
+  }
+
+  /** Returns the keys that are locked now. */
+  #lockKeys(keys: readonly Key[]): ValueOrPromise<readonly Key[]> {
+    const locks = this.#locks;
+    const skipLocked = this.#lock.wait === 'skip-locked';
+    const waitTimeoutMs = waitTimeoutOf(this.#lock, locks);
+    if (!takesKeyLocks(this.#lock, locks))
+      return skipLocked ? shareUnlocked(locks, keys) : chain(locks.shareKeys(keys, waitTimeoutMs), () => keys);
+    const forUpdateTs = this.#reader?.view.ts ?? locks.forUpdateTs;
+    const options = { forUpdateTs, waitTimeoutMs, skipLocked, isShared: this.#lock.kind === 'share' };
+    return chain(locks.transaction.lockKeys(keys, options), ({ locked }) => locked);
+  }
+}
+
+/** Returns the locks of the plan's own locking clauses and write targets. */
+export function rowLocks(plan: PhysicalPlan): readonly RowLock[] {
+  if (plan.kind === 'scan' || plan.kind === 'point-get') return plan.lock === undefined ? [] : [plan.lock];
+  return physicalChildren(plan).flatMap(rowLocks);
+}

@@ -1,0 +1,338 @@
+/**
+ * Table and index scans. Rows are decoded from key-value pairs straight into column vectors. Batches start small, so
+ * that short queries read little, and then grow. A scan of a non-covering index fetches the table rows in batches and
+ * returns them in index order. `scan-locker.ts` takes the locks of a locking scan.
+ */
+
+import {
+  chain,
+  isPromise,
+  type Key,
+  type KeyRange,
+  type KvPair,
+  readBinary,
+  type ValueOrPromise,
+} from '../../../base/index.ts';
+import {
+  type Batch,
+  type CompiledConjunction,
+  compileConjunction,
+  type EntryLayout,
+  emptyVectors,
+  type FieldType,
+  Filter,
+  indexAppender,
+  mayTakeLong,
+  type Operator,
+  Pace,
+  Paced,
+  type PackedRows,
+  type RowAppender,
+  type RowBound,
+  recordAppender,
+} from '../../../engine/index.ts';
+import type { Scanner } from '../../../tikv-lite/index.ts';
+import { KeyListScanner, KeyQueue } from '../../../tikv-lite/index.ts';
+import { hasWholeKeys } from '../../planning/optimizer/access-path.ts';
+import { findsRecords, type PhysicalScan } from '../../planning/plan/physical-plan.ts';
+import { MIN_ROWS_AHEAD, ROWS_AFTER_FAILURE, ROWS_AHEAD } from '../../schema/table/lock-ahead.ts';
+import { type TableCodec, tableCodec } from '../../schema/table/table-codec.ts';
+import { countPacked, countPairs } from './examined-rows.ts';
+import type { ExecutionContext } from './execution-context.ts';
+import { compileIndexMerge } from './index-merge-operator.ts';
+import { compileScanRanges } from './key-ranges.ts';
+import { type PackedReader, packedReader } from './packed-reader.ts';
+import { compilePartitionMerge } from './partition-merge.ts';
+import { hasManyRanges, RangesOperator, READ_PER_WANTED } from './ranges-operator.ts';
+import { ScanLocker } from './scan-locker.ts';
+import { compileSkipping } from './skipping-operator.ts';
+import { batchOf, gather } from './table-access.ts';
+import { UnsignedHandleScanner } from './unsigned-handle-scanner.ts';
+
+const FIRST_BATCH = 128;
+const MAX_BATCH = 1024;
+const MIN_ESTIMATED_BATCH = 32;
+
+/** The state that all executions of one scan share. */
+export interface CompiledScan {
+  readonly plan: PhysicalScan;
+  readonly codec: TableCodec;
+  readonly ranges: (context: ExecutionContext) => readonly KeyRange[];
+  readonly append: RowAppender;
+  readonly readPacked: PackedReader;
+  readonly predicate: CompiledConjunction | undefined;
+  /** The conditions from the first slow one onward. They are applied to the rows that pass `predicate`. */
+  readonly slowPredicate: CompiledConjunction | undefined;
+  readonly output: readonly FieldType[];
+  /** Set if the index is not covering, so that the records must be read too. */
+  readonly lookup: EntryLayout | undefined;
+  /** Each range is exactly one full key. */
+  readonly hasWholeKeys: boolean;
+}
+
+/** How many rows of an operator the plan above it is expected to take, in one execution. It may take more. */
+export type RowGoal = (context: ExecutionContext) => number;
+
+/** `boundedColumn` is the sort column of a top-N above, whose current threshold lets the scan drop rows early. */
+export function compileScan(
+  plan: PhysicalScan,
+  goal: RowGoal | undefined,
+  boundedColumn?: number,
+): (context: ExecutionContext, bound?: RowBound) => Operator {
+  if (plan.skipping !== undefined) return compileSkipping(plan, plan.skipping, (scan) => compileScan(scan, undefined));
+  if (findsRecords(plan)) return compileIndexMerge(plan, (records) => compileScan(records, goal));
+  if (typeof plan.partitionOrder === 'object')
+    return compilePartitionMerge(plan, plan.partitionOrder, (partition) => compileScan(partition, goal));
+  const lookup =
+    plan.index === undefined || plan.covering ? undefined : tableCodec(plan.table).indexCodec(plan.index).layout;
+  const firstSlow = plan.conditions.findIndex(mayTakeLong);
+  const quick = firstSlow < 0 ? plan.conditions : plan.conditions.slice(0, firstSlow);
+  const predicate = quick.length === 0 ? undefined : compileConjunction(quick);
+  const compiled: CompiledScan = {
+    plan,
+    codec: tableCodec(plan.table),
+    ranges: compileScanRanges(plan),
+    append:
+      plan.index !== undefined && plan.covering
+        ? indexAppender(plan.table, plan.index, plan.offsets)
+        : recordAppender(plan.table, plan.offsets),
+    readPacked: packedReader(plan, predicate, boundedColumn),
+    predicate,
+    slowPredicate: firstSlow < 0 ? undefined : compileConjunction(plan.conditions.slice(firstSlow)),
+    output: plan.columns.map((column) => column.type),
+    lookup,
+    hasWholeKeys: hasWholeKeys(plan),
+  };
+  const isScattered = hasManyRanges(plan) && plan.ordersUnsignedHandles !== true;
+  return (context, bound) => {
+    const wanted = goal?.(context) ?? plan.expectedRows ?? Number.POSITIVE_INFINITY;
+    if (!isScattered) return new ScanOperator(compiled, context, wanted, bound);
+    const rows = new RangesOperator(compiled, context, wanted);
+    const { evaluation } = context;
+    return compiled.slowPredicate === undefined
+      ? rows
+      : new Filter(new Paced(rows, evaluation), compiled.slowPredicate, evaluation);
+  };
+}
+
+function keysOf({ bytes, places, count }: PackedRows): Key[] {
+  const keys: Key[] = [];
+  for (let at = 0; at < 4 * count; at += 4) keys.push(readBinary(bytes, places[at]!, places[at + 1]!) as Key);
+  return keys;
+}
+
+class ScanOperator implements Operator {
+  readonly output: readonly FieldType[];
+  readonly #scan: CompiledScan;
+  readonly #context: ExecutionContext;
+  readonly #bound: RowBound | undefined;
+  #ranges: readonly KeyRange[] = [];
+  #rangeAt = 0;
+  #fetchedAt = -1;
+  /** The index of the first range that was not locked ahead, or undefined if the scan does not lock ahead. */
+  #aheadEnd: number | undefined;
+  #pace: Pace | undefined;
+  #scanner: Scanner | undefined;
+  /** The records of the index entries that were read. */
+  #records: KeyQueue | undefined;
+  #batchSize: number;
+  /** The next batch is the first, and has all the rows that are expected to be needed. */
+  #isEstimated: boolean;
+  readonly #locker: ScanLocker | undefined;
+
+  constructor(scan: CompiledScan, context: ExecutionContext, wanted: number, bound: RowBound | undefined) {
+    this.#scan = scan;
+    this.#context = context;
+    this.#bound = bound;
+    this.output = scan.output;
+    const isExact = scan.plan.conditions.length === 0 && wanted !== Number.POSITIVE_INFINITY;
+    this.#batchSize = Math.max(
+      1,
+      Math.min(MAX_BATCH, isExact ? wanted : Math.min(FIRST_BATCH, wanted * READ_PER_WANTED)),
+    );
+    this.#locker = ScanLocker.of(scan.plan, context, wanted, scan.hasWholeKeys, scan.lookup);
+    // Below a join or a grouping, the optimizer knows better than the LIMIT how many rows it takes.
+    const expected = this.#locker === undefined ? (scan.plan.expectedRows ?? 0) : 0;
+    this.#isEstimated = expected >= Math.max(this.#batchSize, MIN_ESTIMATED_BATCH);
+    if (this.#isEstimated) this.#batchSize = expected;
+  }
+
+  open(): void {
+    const ranges = this.#scan.ranges(this.#context);
+    this.#ranges = this.#scan.plan.reverse ? ranges.toReversed() : ranges;
+    // The inner side of an index join is read to its end before the join returns a row.
+    const isReadWhole = this.#scan.plan.givenBy !== undefined && !this.#scan.hasWholeKeys;
+    if (isReadWhole && ranges.length >= MIN_ROWS_AHEAD && this.#locker?.locksAhead === true) this.#aheadEnd = 0;
+  }
+
+  next(): ValueOrPromise<Batch | null> {
+    for (;;) {
+      if (this.#locker?.hasPending === true) return chain(this.#locker.nextPending(), (rows) => rows ?? this.next());
+      if (this.#records?.isEmpty === false)
+        return chain(this.#readRecords(this.#records), (rows) => rows ?? this.next());
+      if (this.#rangeAt === this.#aheadEnd && this.#rangeAt < this.#ranges.length)
+        return this.#lockAhead().then(() => this.next());
+      const fetched = this.#scanner === undefined ? this.#fetchWithRecords() : undefined;
+      if (fetched !== undefined) return fetched.then(() => this.next());
+      const scanner = this.#currentScanner();
+      if (scanner === undefined) return null;
+      this.#context.evaluation.checkInterrupted();
+      const packed = this.#readsBytes() ? scanner.nextPacked?.(this.#pageSize()) : undefined;
+      const batch = chain(packed, (rows) => this.#read(rows, scanner));
+      if (isPromise(batch)) return batch.then((ready) => ready ?? this.next());
+      if (batch !== undefined) return batch;
+    }
+  }
+
+  /** Asks remote stores for the first page of the current range together with its records, once. */
+  #fetchWithRecords(): Promise<unknown> | undefined {
+    const { plan, lookup, hasWholeKeys } = this.#scan;
+    const range = this.#ranges[this.#rangeAt];
+    if (lookup === undefined || range === undefined || this.#fetchedAt === this.#rangeAt) return undefined;
+    if (this.#locker !== undefined || hasWholeKeys || plan.ordersUnsignedHandles === true) return undefined;
+    this.#fetchedAt = this.#rangeAt;
+    return this.#context.reader.prefetcher?.lookUp(range, this.#pageSize(), plan.reverse, lookup);
+  }
+
+  async #lockAhead(): Promise<void> {
+    const ranges = this.#ranges.slice(this.#rangeAt, this.#rangeAt + ROWS_AHEAD);
+    const count = (await this.#locker?.lockAhead(ranges)) ?? 0;
+    this.#aheadEnd = this.#rangeAt + (count > 0 ? count : ROWS_AFTER_FAILURE);
+  }
+
+  /** Returns whether to read packed rows and decode only the needed columns, which pays for large batches. */
+  #readsBytes(): boolean {
+    const { plan, lookup, hasWholeKeys } = this.#scan;
+    if (lookup || plan.reverse || hasWholeKeys || this.#pageSize() < FIRST_BATCH) return false;
+    return plan.index === undefined || !this.#needsKeys();
+  }
+
+  #pageSize(): number {
+    return this.#locker?.pageSize(this.#batchSize) ?? this.#batchSize;
+  }
+
+  /**
+   * Processes the next page, which is `rows` or is read now. Returns undefined if no row passes or the range is
+   * exhausted.
+   */
+  #read(rows: PackedRows | undefined, scanner: Scanner): ValueOrPromise<Batch | undefined> {
+    if (rows !== undefined) return this.#takePacked(rows);
+    return chain(scanner.next(this.#pageSize()), (page) => this.#take(page));
+  }
+
+  #takePacked(rows: PackedRows): ValueOrPromise<Batch | undefined> {
+    const { evaluation } = this.#context;
+    countPacked(this.#context.statement, rows);
+    this.#countRead(rows.count);
+    const { batch, rows: passing } = this.#scan.readPacked(rows, evaluation, this.#bound);
+    const keys = this.#needsKeys() ? keysOf(passing) : undefined;
+    rows.release?.();
+    return batch.length === 0 ? this.#pause() : this.#finish(batch, keys);
+  }
+
+  /** Pages grow by what was read. Many short ranges thus keep small pages, which the store caches. */
+  #countRead(pairs: number): void {
+    this.#locker?.countRead(pairs);
+    // An estimate that was too low has usually missed by little.
+    this.#batchSize = this.#isEstimated ? this.#batchSize >> 2 : Math.min(MAX_BATCH, this.#batchSize + pairs);
+    this.#isEstimated = false;
+  }
+
+  /** Yields if due. The operators above cannot do that while no rows reach them. */
+  #pause(): ValueOrPromise<undefined> {
+    return this.#context.evaluation.yieldIfDue?.()?.then(() => undefined);
+  }
+
+  /** Applies the slow conditions, and takes locks. Returns undefined if no row remains. */
+  #finish(batch: Batch, keys: readonly Key[] | undefined): ValueOrPromise<Batch | undefined> {
+    const { slowPredicate } = this.#scan;
+    if (slowPredicate === undefined) return this.#lock(batch, keys);
+    this.#pace ??= new Pace(this.#context.evaluation);
+    return chain(this.#pace.select(slowPredicate, batch), (rows) => {
+      if (rows.length === 0) return undefined;
+      return this.#lock(gather(batch, rows), keys && rows.map((row) => keys[row] as Key));
+    });
+  }
+
+  #needsKeys(): boolean {
+    return this.#locker?.needsKeys === true;
+  }
+
+  #lock(batch: Batch, keys: readonly Key[] | undefined): ValueOrPromise<Batch | undefined> {
+    return this.#locker === undefined ? batch : this.#locker.lockRows(batch, keys);
+  }
+
+  #currentScanner(): Scanner | undefined {
+    if (this.#scanner !== undefined) return this.#scanner;
+    const range = this.#ranges[this.#rangeAt];
+    if (range === undefined) return undefined;
+    if (this.#scan.hasWholeKeys) {
+      // One scanner serves all the ranges.
+      this.#rangeAt = this.#ranges.length - 1;
+      this.#scanner = new KeyListScanner(this.#locker?.listReader ?? this.#context.reader, this.#ranges);
+      return this.#scanner;
+    }
+    const reader = this.#locker ?? this.#context.reader;
+    const { reverse, ordersUnsignedHandles } = this.#scan.plan;
+    this.#scanner =
+      ordersUnsignedHandles === true
+        ? new UnsignedHandleScanner(reader, range, reverse)
+        : reader.scan(range, { reverse, limit: this.#pageSize() });
+    return this.#scanner;
+  }
+
+  /** Returns the rows of one page that pass, or undefined if none do or the range is exhausted. */
+  #take(pairs: readonly KvPair[]): ValueOrPromise<Batch | undefined> {
+    if (pairs.length === 0) {
+      this.#scanner?.close();
+      this.#scanner = undefined;
+      this.#rangeAt++;
+      return undefined;
+    }
+    countPairs(this.#context.statement, pairs);
+    this.#countRead(pairs.length);
+    return this.#scan.lookup ? this.#lookUp(pairs) : this.#decode(pairs);
+  }
+
+  #lookUp(entries: readonly KvPair[]): ValueOrPromise<Batch | undefined> {
+    const { plan, codec } = this.#scan;
+    const index = codec.indexCodec(plan.index as NonNullable<typeof plan.index>);
+    const keys = entries.map((entry) => codec.recordKey(index.decodeHandle(entry.key, entry.value)));
+    this.#records ??= new KeyQueue();
+    this.#records.fill(keys);
+    return this.#readRecords(this.#records);
+  }
+
+  #readRecords(records: KeyQueue): ValueOrPromise<Batch | undefined> {
+    return chain(records.read(this.#locker?.recordReader ?? this.#context.reader), (pairs) => this.#decode(pairs));
+  }
+
+  #decode(pairs: readonly KvPair[]): ValueOrPromise<Batch | undefined> {
+    const { append, output, predicate } = this.#scan;
+    const { evaluation } = this.#context;
+    const vectors = emptyVectors(output.length);
+    for (const pair of pairs) append(vectors, pair.key, pair.value, evaluation.timeZone);
+    let batch = batchOf(vectors, output, pairs.length);
+    let rows: readonly number[] | undefined;
+    if (predicate !== undefined) {
+      rows = predicate.select(batch, evaluation);
+      if (rows.length === 0) return pairs.length < FIRST_BATCH ? undefined : this.#pause();
+      batch = gather(batch, rows);
+    }
+    if (!this.#needsKeys()) return this.#finish(batch, undefined);
+    const keys = (rows?.map((row) => pairs[row] as KvPair) ?? pairs).map((pair) => this.#recordKey(pair));
+    return this.#finish(batch, keys);
+  }
+
+  #recordKey(pair: KvPair): Key {
+    const { plan, codec, lookup } = this.#scan;
+    if (plan.index === undefined || lookup) return pair.key;
+    return codec.recordKey(codec.indexCodec(plan.index).decodeHandle(pair.key, pair.value));
+  }
+
+  close(): ValueOrPromise<void> {
+    this.#scanner?.close();
+    this.#scanner = undefined;
+    return this.#aheadEnd === undefined ? undefined : this.#locker?.releaseAhead();
+  }
+}

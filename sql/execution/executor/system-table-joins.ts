@@ -1,0 +1,285 @@
+/**
+ * Runtime join filters for system tables. If a hash join compares the schema or table names of a system table with its
+ * other input, that input is read first, and its keys become filters of the system table's scan. The join itself, and
+ * the order of its rows, stay as they are.
+ */
+
+import { chain, isPromise, type ValueOrPromise } from '../../../base/index.ts';
+import {
+  type Batch,
+  type CompiledExpression,
+  compileExpression,
+  type EvaluationContext,
+  type Expression,
+  type FieldType,
+  type GroupKey,
+  groupKeyOf,
+  mayTakeLong,
+  type Operator,
+} from '../../../engine/index.ts';
+import { columnUids, isVolatile } from '../../planning/plan/expressions.ts';
+import type { PhysicalHashJoin, PhysicalPlan, PhysicalVirtualScan } from '../../planning/plan/physical-plan.ts';
+import type { ColumnFilter } from '../../schema/catalog/virtual-schema.ts';
+import type { ExecutionContext, JoinFilter } from './execution-context.ts';
+import { conditionsOn, overNames, scannedColumn, silently } from './system-table-filters.ts';
+
+/** If the input that supplies the keys has more rows than this, the other input is not filtered. */
+const MAX_KEY_ROWS = 1024;
+
+/** Estimates of an input's size, from small to large. System tables have no statistics, so their conditions decide. */
+const SIZE = { namedTables: 0, storedTable: 1, namedSchemas: 2, everything: 3 } as const;
+
+/** Returns the size of a scan that compares the column with given values, or undefined if that saves little work. */
+function sizeByColumn(column: string): number | undefined {
+  if (column === 'TABLE_NAME' || column === 'EVENT_OBJECT_TABLE') return SIZE.namedTables;
+  return column === 'SCHEMA_NAME' || column.endsWith('_SCHEMA') ? SIZE.namedSchemas : undefined;
+}
+
+type Side = 'left' | 'right';
+type ScanColumn = Omit<JoinFilter, 'filter'>;
+
+/** One equality of the join whose values filter system tables. */
+interface FilteringKey {
+  /** The key of the input that is read first. */
+  readonly source: CompiledExpression;
+  /** The key of the filtered input. It reads one column, whose values come from the columns `scanned`. */
+  readonly target: CompiledExpression;
+  readonly scanned: readonly ScanColumn[];
+  /** Returns the input of `target` for values of that column. */
+  batch(names: string[]): Batch;
+}
+
+/** Returns the operators that replace a join's inputs. */
+export type JoinInputs = (left: Operator, right: Operator, context: ExecutionContext) => readonly [Operator, Operator];
+
+/** Returns undefined unless one input of the join can filter a system table in the other. */
+export function compileSystemTableJoin(plan: PhysicalHashJoin): JoinInputs | undefined {
+  if (plan.type === 'null-aware-anti') return undefined;
+  // Outer and anti joins also return the left rows that have no match.
+  const ofLeft = plan.type === 'inner' || plan.type === 'semi' ? filteringKeys(plan, 'left') : [];
+  const ofRight = filteringKeys(plan, 'right');
+  if (ofLeft.length === 0 && ofRight.length === 0) return undefined;
+  const leftSize = sizeOf(plan.left);
+  const filtersRight =
+    ofRight.length > 0 && leftSize !== undefined && leftSize < (sizeOf(plan.right) ?? SIZE.everything);
+  if (!filtersRight && ofLeft.length === 0) return undefined;
+  return (left, right, context) => {
+    // A statement that locks rows must read its tables in the planned order.
+    if (context.locks !== undefined) return [left, right];
+    const first = new BufferedInput(filtersRight ? left : right);
+    const second = new FilteredInput(filtersRight ? right : left, first, filtersRight ? ofRight : ofLeft, context);
+    return filtersRight ? [first, second] : [second, first];
+  };
+}
+
+function filteringKeys(plan: PhysicalHashJoin, filtered: Side): FilteringKey[] {
+  const [targets, sources] = filtered === 'left' ? [plan.leftKeys, plan.rightKeys] : [plan.rightKeys, plan.leftKeys];
+  return targets.flatMap((target, i) => {
+    const source = sources[i];
+    if (source === undefined || plan.nullSafe[i] === true) return [];
+    const [position, ...others] = columnUids(target);
+    if (position === undefined || others.length > 0) return [];
+    const scanned = scanColumnsOf(plan[filtered], position, target.kind === 'column' ? target.type : undefined);
+    if (scanned.length === 0 || [source, target].some((key) => isVolatile(key) || mayTakeLong(key))) return [];
+    const { expression, batch } = overNames(target);
+    return [{ source: compileExpression(source), target: compileExpression(expression), scanned, batch }];
+  });
+}
+
+/**
+ * Returns the columns of system tables to which a filter on the plan's column at `position` can move. If the filter is
+ * an equality of the type `compared`, it also applies to columns that a join equates with this one in the same way.
+ */
+function scanColumnsOf(plan: PhysicalPlan, position: number, compared: FieldType | undefined): ScanColumn[] {
+  if (plan.columns[position]?.type.class !== 'string' || !isDeterministicStep(plan)) return [];
+  switch (plan.kind) {
+    case 'virtual-scan':
+      return sizeByColumn(scannedColumn(plan, position)) === undefined ? [] : [{ scan: plan, position }];
+    case 'filter':
+      return scanColumnsOf(plan.child, position, compared);
+    case 'project': {
+      const expression = plan.expressions[position];
+      return expression?.kind === 'column' ? scanColumnsOf(plan.child, expression.index, compared) : [];
+    }
+    case 'hash-join':
+    case 'loop-join': {
+      const isLeft = position < plan.left.columns.length;
+      if (!isLeft && plan.type !== 'inner') return [];
+      const [side, other] = isLeft ? [plan.left, plan.right] : [plan.right, plan.left];
+      const own = isLeft ? position : position - plan.left.columns.length;
+      const equal = plan.kind === 'hash-join' ? equalColumn(plan, isLeft ? 'left' : 'right', own, compared) : undefined;
+      const ofOther = equal === undefined ? [] : scanColumnsOf(other, equal, compared);
+      return [...scanColumnsOf(side, own, compared), ...ofOther];
+    }
+    default:
+      return [];
+  }
+}
+
+/** Returns the position of the column of the other input that the join compares with the given one. */
+function equalColumn(
+  { type, leftKeys, rightKeys }: PhysicalHashJoin,
+  side: Side,
+  position: number,
+  compared: FieldType | undefined,
+): number | undefined {
+  if ((type !== 'inner' && type !== 'semi') || compared === undefined) return undefined;
+  const [own, others] = side === 'left' ? [leftKeys, rightKeys] : [rightKeys, leftKeys];
+  const other = others[own.findIndex((key) => key.kind === 'column' && key.index === position)];
+  return other?.kind === 'column' && other.type.collation === compared.collation ? other.index : undefined;
+}
+
+/** Returns whether it cannot be observed how many rows the plan's top operator processes. */
+function isDeterministicStep(plan: PhysicalPlan): boolean {
+  if (plan.kind === 'project') return !plan.expressions.some(isVolatile);
+  if (plan.kind === 'values') return !plan.rows.some((row) => row.some(isVolatile));
+  return !('conditions' in plan) || plan.conditions?.some(isVolatile) !== true;
+}
+
+/** Returns one of `SIZE`, or undefined for an input that must not be read earlier than the join would read it. */
+function sizeOf(plan: PhysicalPlan): number | undefined {
+  if (!isDeterministicStep(plan)) return undefined;
+  switch (plan.kind) {
+    case 'virtual-scan':
+      return sizeOfScan(plan);
+    case 'values':
+    case 'point-get':
+    case 'scan':
+    case 'reader':
+      return SIZE.storedTable;
+    case 'filter':
+    case 'project':
+      return sizeOf(plan.child);
+    case 'hash-join':
+    case 'loop-join': {
+      const [left, right] = [sizeOf(plan.left), sizeOf(plan.right)];
+      if (left === undefined || right === undefined) return undefined;
+      return plan.type === 'inner' || plan.type === 'semi' ? Math.min(left, right) : left;
+    }
+    default:
+      return undefined;
+  }
+}
+
+const SELECTIVE_CALLS: ReadonlySet<string> = new Set(['=', '<=>', 'in', 'like', 'or']);
+
+function sizeOfScan(scan: PhysicalVirtualScan): number {
+  const isSelective = (condition: Expression): boolean =>
+    condition.kind === 'call' && SELECTIVE_CALLS.has(condition.name);
+  const sizes = scan.columns.flatMap((_, position) => {
+    const size = sizeByColumn(scannedColumn(scan, position));
+    return size !== undefined && conditionsOn(scan, position).some(isSelective) ? [size] : [];
+  });
+  return Math.min(SIZE.everything, ...sizes);
+}
+
+/** Reads the first rows of an input ahead, and then returns them in their order. */
+class BufferedInput implements Operator {
+  readonly output: readonly FieldType[];
+  readonly #input: Operator;
+  #batches: Batch[] = [];
+  #rows = 0;
+  #returned = 0;
+  #hasEnded = false;
+
+  constructor(input: Operator) {
+    this.output = input.output;
+    this.#input = input;
+  }
+
+  open(): ValueOrPromise<void> {
+    this.#batches = [];
+    this.#rows = 0;
+    this.#returned = 0;
+    this.#hasEnded = false;
+    return this.#input.open();
+  }
+
+  /** Returns all batches of the input, or undefined if it has more than `MAX_KEY_ROWS` rows. */
+  readAhead(): ValueOrPromise<readonly Batch[] | undefined> {
+    while (!this.#hasEnded && this.#rows <= MAX_KEY_ROWS) {
+      const batch = this.#input.next();
+      if (isPromise(batch)) return batch.then((arrived) => this.#add(arrived)).then(() => this.readAhead());
+      this.#add(batch);
+    }
+    return this.#hasEnded ? this.#batches : undefined;
+  }
+
+  #add(batch: Batch | null): void {
+    if (batch === null) this.#hasEnded = true;
+    else this.#batches.push(batch);
+    this.#rows += batch?.length ?? 0;
+  }
+
+  next(): ValueOrPromise<Batch | null> {
+    return chain(
+      this.readAhead(),
+      () => this.#batches[this.#returned++] ?? (this.#hasEnded ? null : this.#input.next()),
+    );
+  }
+
+  close(): ValueOrPromise<void> {
+    this.#batches = [];
+    return this.#input.close();
+  }
+}
+
+/** Opens an input only when its first rows are needed, after giving its system tables the keys of the other input. */
+class FilteredInput implements Operator {
+  readonly output: readonly FieldType[];
+  readonly #input: Operator;
+  readonly #other: BufferedInput;
+  readonly #keys: readonly FilteringKey[];
+  readonly #context: ExecutionContext;
+  #isOpen = false;
+
+  constructor(input: Operator, other: BufferedInput, keys: readonly FilteringKey[], context: ExecutionContext) {
+    this.output = input.output;
+    this.#input = input;
+    this.#other = other;
+    this.#keys = keys;
+    this.#context = context;
+  }
+
+  open(): ValueOrPromise<void> {
+    return this.close();
+  }
+
+  next(): ValueOrPromise<Batch | null> {
+    if (this.#isOpen) return this.#input.next();
+    return chain(this.#other.readAhead(), (batches) => {
+      const { joinFilters, evaluation } = this.#context;
+      for (const key of this.#keys) {
+        const filter = batches && filterOf(key, batches, evaluation);
+        joinFilters.set(key, filter === undefined ? [] : key.scanned.map((column) => ({ ...column, filter })));
+      }
+      this.#isOpen = true;
+      return chain(this.#input.open(), () => this.#input.next());
+    });
+  }
+
+  close(): ValueOrPromise<void> {
+    if (!this.#isOpen) return undefined;
+    this.#isOpen = false;
+    return this.#input.close();
+  }
+}
+
+/** Returns the filter that selects the values whose key occurs in `batches`. */
+function filterOf(
+  { source, target, batch }: FilteringKey,
+  batches: readonly Batch[],
+  context: EvaluationContext,
+): ColumnFilter | undefined {
+  const values = silently(context, (silent) => batches.flatMap((rows) => source.evaluate(rows, silent).values));
+  if (values === undefined) return undefined;
+  const keys = new Set<GroupKey>(values.filter((value) => value !== null).map(groupKeyOf(source.type)));
+  const keyOf = groupKeyOf(target.type);
+  return {
+    select: (names) =>
+      silently(context, (silent) => target.evaluate(batch(names), silent).values)?.flatMap((value, i) =>
+        value !== null && keys.has(keyOf(value)) ? [i] : [],
+      ),
+    equalTo: target.plainColumn === undefined ? undefined : { collation: target.type.collation, keys },
+  };
+}

@@ -1,0 +1,42 @@
+/** The metadata locks that a statement takes for its transaction, on the tables whose rows it changes or locks. */
+
+import { isPromise, type ValueOrPromise } from '../../../base/index.ts';
+import type { Transaction } from '../../../tikv-lite/index.ts';
+import type { MetadataLocks, TableLockMode } from '../../schema/catalog/metadata-locks.ts';
+import type { StatementContext } from '../../statement/statement-context.ts';
+
+/** Lock modes by table id. 'read' is for tables whose rows are only locked FOR SHARE. */
+export type GuardedTables = ReadonlyMap<number, TableLockMode>;
+
+/** Returns a promise if it has to wait. The schema may then have changed, which the caller checks. */
+export function lockTables(
+  locks: MetadataLocks,
+  tables: GuardedTables,
+  transaction: Transaction,
+  statement: StatementContext,
+): ValueOrPromise<void> {
+  const { ownLocks } = statement;
+  for (const [tableId, mode] of tables) {
+    if (ownLocks?.covers(tableId) === true) continue;
+    const wait = locks.lockShared(
+      tableId,
+      transaction,
+      () => lockTimeoutMs(statement),
+      () => statement.evaluation.checkInterrupted(),
+      mode,
+    );
+    if (isPromise(wait)) return whileWaiting(statement, wait);
+  }
+}
+
+function whileWaiting(statement: StatementContext, wait: Promise<void>): Promise<void> {
+  statement.stage = 'Waiting for table metadata lock';
+  statement.transaction.noteWait?.();
+  return wait.finally(() => {
+    statement.stage = undefined;
+  });
+}
+
+export function lockTimeoutMs(statement: StatementContext): number {
+  return Number(statement.variable('lock_wait_timeout').value ?? 31_536_000) * 1000;
+}

@@ -1,0 +1,100 @@
+/**
+ * Scans a non-unique index in the order of a BIGINT UNSIGNED primary key. An entry ends with its handle, which is stored
+ * as a signed number, so in a group of entries with equal index columns the handles from 2^63 on come first. Few tables
+ * have such handles. Pages are therefore passed on as they are until one is met, and only then is each further group
+ * read in two halves.
+ */
+
+import { type Key, type KeyRange, type KvPair, prefixNextKey } from '../../../base/index.ts';
+import type { Reader, Scanner } from '../../../tikv-lite/index.ts';
+import { within } from './key-limits.ts';
+
+const HANDLE_BYTES = 8;
+/** The first byte of the handle 0. */
+const ZERO = '\x80';
+
+function groupOf({ key }: KvPair): Key {
+  return key.slice(0, -HANDLE_BYTES) as Key;
+}
+
+function hasHighHandle({ key }: KvPair): boolean {
+  return key.charAt(key.length - HANDLE_BYTES) < ZERO;
+}
+
+function lowHandles(group: Key): KeyRange {
+  return { start: (group + ZERO) as Key, end: prefixNextKey(group) };
+}
+
+function highHandles(group: Key): KeyRange {
+  return { start: group, end: (group + ZERO) as Key };
+}
+
+export class UnsignedHandleScanner implements Scanner {
+  readonly #reader: Pick<Reader, 'scan'>;
+  readonly #reverse: boolean;
+  readonly #pages: AsyncGenerator<readonly KvPair[], void>;
+  #scanner: Scanner | undefined;
+  #maxPairs = 1;
+
+  constructor(reader: Pick<Reader, 'scan'>, range: KeyRange, reverse: boolean) {
+    this.#reader = reader;
+    this.#reverse = reverse;
+    this.#pages = this.#inOrder(range);
+  }
+
+  async next(maxPairs: number): Promise<readonly KvPair[]> {
+    this.#maxPairs = maxPairs;
+    return (await this.#pages.next()).value ?? [];
+  }
+
+  close(): void {
+    this.#scanner?.close();
+    this.#scanner = undefined;
+  }
+
+  async *#inOrder(range: KeyRange): AsyncGenerator<readonly KvPair[], void> {
+    let checked: Key | undefined;
+    for await (const page of this.#read(range)) {
+      const group = groupOf(page.at(-1) as KvPair);
+      // A backward scan meets the high handles of a group last, so they may lie beyond the page.
+      const [unread] = this.#reverse && group !== checked ? within([highHandles(group)], range) : [];
+      checked = group;
+      if (page.some(hasHighHandle) || (unread !== undefined && (await this.#first(unread)) !== undefined)) {
+        this.close();
+        const { key } = page[0] as KvPair;
+        yield* this.#byGroups(this.#reverse ? { ...range, end: `${key}\0` as Key } : { ...range, start: key });
+        return;
+      }
+      yield page;
+    }
+  }
+
+  async *#byGroups(range: KeyRange): AsyncGenerator<readonly KvPair[], void> {
+    for (let rest: KeyRange | undefined = range; rest !== undefined; ) {
+      const first = await this.#first(rest);
+      if (first === undefined) return;
+      const group = groupOf(first);
+      const halves = within([lowHandles(group), highHandles(group)], rest);
+      for (const half of this.#reverse ? halves.toReversed() : halves) yield* this.#read(half);
+      const beyond = this.#reverse ? { ...range, end: group } : { ...range, start: prefixNextKey(group) as Key };
+      [rest] = within([beyond], range);
+    }
+  }
+
+  async *#read(range: KeyRange): AsyncGenerator<readonly KvPair[], void> {
+    const scanner = this.#reader.scan(range, { reverse: this.#reverse, limit: this.#maxPairs });
+    this.#scanner = scanner;
+    for (let page = await scanner.next(this.#maxPairs); page.length > 0; page = await scanner.next(this.#maxPairs))
+      yield page;
+    this.close();
+  }
+
+  async #first(range: KeyRange): Promise<KvPair | undefined> {
+    const scanner = this.#reader.scan(range, { reverse: this.#reverse, limit: 1 });
+    try {
+      return (await scanner.next(1))[0];
+    } finally {
+      scanner.close();
+    }
+  }
+}

@@ -1,0 +1,39 @@
+/** EXPLAIN ANALYZE, which runs a query to completion and returns the statistics of its operators. */
+
+import { type Batch, drain, type FieldType, fieldTypes } from '../../../engine/index.ts';
+import type { PreparedPlan } from '../../planning/binder/prepare-query.ts';
+import type { StatementContext } from '../../statement/statement-context.ts';
+import { compileWatched } from '../executor/compile-plan.ts';
+import type { CompiledQuery } from '../executor/compiled-query.ts';
+import { OperatorWatch } from '../executor/instrumented-operator.ts';
+import { explainTree } from './explain-tree.ts';
+import { separateFilters } from './separate-filters.ts';
+
+export const TREE_TYPE: FieldType = fieldTypes.longtext();
+
+/** Returns the annotated plan tree as text. `compile` compiles the query for the process in which it runs. */
+export async function analyzeQuery(
+  { plan, initial, slotCount }: PreparedPlan,
+  statement: StatementContext,
+  compile: (prepared: PreparedPlan) => Pick<CompiledQuery, 'open'>,
+): Promise<string> {
+  const { evaluation } = statement;
+  const apart: PreparedPlan = {
+    plan: separateFilters(plan),
+    initial: initial.map((subquery) => ({ ...subquery, plan: separateFilters(subquery.plan) })),
+    slotCount,
+  };
+  const watch = new OperatorWatch(() => evaluation.currentMicros() / 1000);
+  const source = await compileWatched(watch, () => compile(apart)).open(statement);
+  try {
+    await source.open();
+    await drain(source, evaluation, () => undefined);
+  } finally {
+    await source.close();
+  }
+  return explainTree([apart.plan, ...apart.initial.map((subquery) => subquery.plan)], watch);
+}
+
+export function treeBatch(tree: string): Batch {
+  return { length: 1, columns: [{ kind: 'plain', type: TREE_TYPE, values: [tree] }] };
+}

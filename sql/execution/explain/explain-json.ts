@@ -1,0 +1,134 @@
+/**
+ * EXPLAIN FORMAT=JSON, in the version 1 format of MySQL 8.0, which visualization tools read. Operators without a MySQL
+ * equivalent are omitted, and only their children appear.
+ */
+
+import { type Expression, printExpression } from '../../../engine/index.ts';
+import { shownCost } from '../../planning/optimizer/physical-cost.ts';
+import { type PhysicalPlan, type PhysicalScan, physicalChildren } from '../../planning/plan/physical-plan.ts';
+
+type JsonValue = string | number | boolean | readonly JsonValue[] | JsonObject;
+interface JsonObject {
+  readonly [name: string]: JsonValue;
+}
+
+/** Returns the JSON document for a statement's plan and its initial subqueries. */
+export function explainJson(plan: PhysicalPlan | undefined, subqueries: readonly PhysicalPlan[]): string {
+  const block = {
+    ...queryBlock(plan, 1),
+    ...(subqueries.length === 0 ? {} : { optimized_away_subqueries: subqueries.map((sub, i) => inner(sub, i + 2)) }),
+  };
+  return JSON.stringify({ query_block: block }, undefined, 2);
+}
+
+function queryBlock(plan: PhysicalPlan | undefined, id: number): JsonObject {
+  if (plan === undefined) return { select_id: id };
+  return { select_id: id, cost_info: { query_cost: shownCost(plan).toFixed(2) }, ...stepOf(plan) };
+}
+
+function inner(plan: PhysicalPlan, id: number): JsonObject {
+  return { dependent: false, cacheable: true, query_block: queryBlock(plan, id) };
+}
+
+function stepOf(plan: PhysicalPlan): JsonObject {
+  switch (plan.kind) {
+    case 'scan':
+      return { table: tableOf(plan, accessOf(plan), plan) };
+    case 'reader':
+      return { table: tableOf(plan.scan, accessOf(plan.scan), { ...plan.scan, passingRows: plan.estimatedRows }) };
+    case 'point-get':
+      return { table: tableOf({ ...plan, index: plan.index }, 'const', plan) };
+    case 'virtual-scan':
+    case 'json-table':
+      return { table: { table_name: plan.alias, access_type: 'ALL' } };
+    case 'cte-scan':
+      return { table: materialized(plan.alias, plan.plan) };
+    case 'values':
+    case 'stored-call':
+    case 'text-search':
+      return { message: 'No tables used' };
+    case 'hash-join':
+    case 'loop-join':
+    case 'index-join':
+    case 'apply':
+      return { nested_loop: joined(plan, plan.kind === 'hash-join') };
+    case 'sort':
+    case 'top-n':
+      return { ordering_operation: { using_filesort: true, ...stepOf(plan.child) } };
+    case 'aggregate':
+      return { grouping_operation: { using_temporary_table: true, using_filesort: false, ...stepOf(plan.child) } };
+    case 'distinct':
+      return { duplicates_removal: { using_temporary_table: true, using_filesort: false, ...stepOf(plan.child) } };
+    case 'window':
+      return { windowing: stepOf(plan.child) };
+    case 'set-operation':
+      return { union_result: united(plan.children, !plan.all) };
+    case 'recursive-cte':
+      return { union_result: united([plan.seed, plan.step], plan.distinct) };
+    default:
+      return stepOf(plan.child);
+  }
+}
+
+type Accessed = Pick<PhysicalScan, 'alias' | 'table' | 'index' | 'offsets' | 'conditions'>;
+
+interface RowCounts {
+  readonly estimatedRows: number;
+  readonly passingRows?: number | undefined;
+}
+
+function tableOf(access: Accessed, type: string, { estimatedRows, passingRows }: RowCounts): JsonObject {
+  const rows = Math.max(1, estimatedRows);
+  const passing = Math.min(rows, Math.max(1, passingRows ?? rows));
+  const { table, index, offsets, conditions } = access;
+  const key = index ?? (type === 'ALL' ? undefined : table.indexes.find((candidate) => candidate.primary));
+  const names = (positions: readonly number[]): string[] =>
+    positions.flatMap((offset) => table.columns[offset]?.name ?? []);
+  return {
+    table_name: access.alias,
+    access_type: type,
+    ...(key === undefined
+      ? {}
+      : { key: key.name, used_key_parts: names(key.columns.map((part) => part.columnOffset)) }),
+    rows_examined_per_scan: Math.ceil(rows),
+    rows_produced_per_join: Math.ceil(passing),
+    filtered: ((100 * passing) / rows).toFixed(2),
+    used_columns: names(offsets),
+    ...attached(conditions),
+  };
+}
+
+function attached(conditions: readonly Expression[]): JsonObject {
+  if (conditions.length === 0) return {};
+  return { attached_condition: conditions.map((condition) => printExpression(condition)).join(' and ') };
+}
+
+function accessOf({ ranges, index, merged, skipping, window }: PhysicalScan): string {
+  if (merged !== undefined) return 'index_merge';
+  if (skipping !== undefined || window !== undefined) return 'range';
+  if (ranges.low !== undefined || ranges.high !== undefined || ranges.condition !== undefined) return 'range';
+  if (ranges.points.length > 0) return ranges.points.length === 1 ? 'ref' : 'range';
+  return index === undefined ? 'ALL' : 'index';
+}
+
+function materialized(name: string, plan: PhysicalPlan | undefined): JsonObject {
+  const own = { table_name: name, access_type: 'ALL' };
+  if (plan === undefined) return own;
+  const materialization = { using_temporary_table: true, ...inner(plan, 2) };
+  return { ...own, materialized_from_subquery: materialization };
+}
+
+/** Returns the tables of a join in read order. An input that is more than a table keeps its own structure. */
+function joined(plan: PhysicalPlan, isHash: boolean): readonly JsonValue[] {
+  return physicalChildren(plan).flatMap((child, i): readonly JsonValue[] => {
+    const step = stepOf(child);
+    const { nested_loop: tables, table } = step;
+    if (Array.isArray(tables)) return tables as readonly JsonValue[];
+    if (i === 0 || !isHash || typeof table !== 'object') return [step];
+    return [{ table: { ...(table as JsonObject), using_join_buffer: 'hash join' } }];
+  });
+}
+
+function united(plans: readonly PhysicalPlan[], isDistinct: boolean): JsonObject {
+  return { using_temporary_table: isDistinct, query_specifications: plans.map((plan, i) => inner(plan, i + 1)) };
+}

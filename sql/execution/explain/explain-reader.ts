@@ -1,0 +1,101 @@
+/**
+ * EXPLAIN output for a table read with coprocessor pushdown. As in TiDB, the reader's line (task `root`) is followed by
+ * the operators that run in the stores (task `cop[tikv]`), with the scan last.
+ */
+
+import { type Expression, printExpression } from '../../../engine/index.ts';
+import type { DagExecutor, DagRequest } from '../../../tikv-lite/index.ts';
+import { isRestricted } from '../../planning/plan/key-ranges.ts';
+import type { PhysicalReader } from '../../planning/plan/physical-plan.ts';
+import { rangeText } from '../../planning/plan/range-text.ts';
+
+export interface ReaderStep {
+  readonly name: string;
+  readonly task: 'root' | 'cop[tikv]';
+  readonly rows: number;
+  readonly object: string;
+  readonly info: string;
+}
+
+/** A reader's root line and its list of pushed-down operators, or two lists for an index lookup. */
+export interface ReaderLines {
+  readonly root: ReaderStep;
+  /** In each list, an operator is the child of the one before it. */
+  readonly branches: readonly (readonly ReaderStep[])[];
+}
+
+/** `object` names the table and its index, as on other lines. `table` names only the table. */
+export function readerLines(plan: PhysicalReader, object: string, table: string): ReaderLines {
+  const { scan, dag, lookup, estimatedRows } = plan;
+  const kind = scan.index === undefined ? 'Table' : 'Index';
+  const name = lookup === undefined ? `${kind}Reader` : 'IndexLookUp';
+  const root: ReaderStep = { name, task: 'root', rows: estimatedRows, object: '', info: '' };
+  const scanStep: ReaderStep = {
+    name: `${kind}${isRestricted(scan.ranges) ? 'RangeScan' : 'FullScan'}`,
+    task: 'cop[tikv]',
+    rows: scan.estimatedRows,
+    object,
+    info: rangeInfo(plan),
+  };
+  const steps = ({ executors }: DagRequest): ReaderStep[] =>
+    executors.toReversed().map((executor) => ({
+      name: nameOf(executor),
+      task: 'cop[tikv]',
+      rows: estimatedRows,
+      object: '',
+      info: infoOf(executor),
+    }));
+  if (lookup === undefined) return { root, branches: [[...steps(dag), scanStep]] };
+  const rowScan: ReaderStep = { ...scanStep, name: 'TableRowIDScan', object: table, info: 'keep order:false' };
+  return {
+    root,
+    branches: [
+      [...steps(lookup.dag), scanStep],
+      [...steps(dag), rowScan],
+    ],
+  };
+}
+
+function nameOf(executor: DagExecutor): string {
+  switch (executor.kind) {
+    case 'selection':
+      return 'Selection';
+    case 'projection':
+      return 'Projection';
+    case 'aggregation':
+      return 'HashAgg';
+    case 'top-n':
+      return 'TopN';
+    case 'limit':
+      return 'Limit';
+  }
+}
+
+function list(expressions: readonly Expression[]): string {
+  return expressions.map((expression) => printExpression(expression)).join(', ');
+}
+
+function infoOf(executor: DagExecutor): string {
+  switch (executor.kind) {
+    case 'selection':
+      return list(executor.conditions);
+    case 'projection':
+      return list(executor.expressions);
+    case 'aggregation': {
+      const calls = executor.aggregates.map(({ name, args }) => `${name}(${args.length === 0 ? '1' : list(args)})`);
+      const groups = executor.groupBy.length === 0 ? [] : [`group by: ${list(executor.groupBy)}`];
+      return [...groups, ...calls].join(', ');
+    }
+    case 'top-n':
+      return executor.items
+        .map(({ expression, descending }) => `${printExpression(expression)}${descending ? ' desc' : ''}`)
+        .join(', ');
+    case 'limit':
+      return `offset:${executor.offset === undefined ? 0 : printExpression(executor.offset)}, count:${printExpression(executor.count)}`;
+  }
+}
+
+function rangeInfo({ scan }: PhysicalReader): string {
+  const text = rangeText(scan.ranges);
+  return `${text === '' ? '' : `range:${text}, `}keep order:true${scan.reverse ? ', desc' : ''}`;
+}

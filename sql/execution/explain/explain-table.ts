@@ -1,0 +1,356 @@
+/** The default format of EXPLAIN, TRADITIONAL, which has one row per table, with MySQL's columns and terms. */
+
+import {
+  type ColumnInfo,
+  decimalBinarySize,
+  type EvaluationContext,
+  type Expression,
+  type FieldType,
+  fieldTypes,
+  INTEGER_BYTES,
+  type IndexInfo,
+  partitionLeaves,
+  type TableInfo,
+} from '../../../engine/index.ts';
+import { suffixColumns } from '../../planning/optimizer/access-path.ts';
+import { columnUids } from '../../planning/plan/expressions.ts';
+import { isRestricted } from '../../planning/plan/key-ranges.ts';
+import type { KeyCondition } from '../../planning/plan/physical-plan.ts';
+import {
+  type PhysicalPlan,
+  type PhysicalPointGet,
+  type PhysicalScan,
+  physicalChildren,
+} from '../../planning/plan/physical-plan.ts';
+import { compilePartitions } from '../executor/partition-pruning.ts';
+import { columnSource } from './column-names.ts';
+import { mergedKeys } from './index-merge-text.ts';
+
+export const TABLE_COLUMNS = [
+  'id',
+  'select_type',
+  'table',
+  'partitions',
+  'type',
+  'possible_keys',
+  'key',
+  'key_len',
+  'ref',
+  'rows',
+  'filtered',
+  'Extra',
+] as const;
+
+const NAME = fieldTypes.varchar(4096);
+
+export const TABLE_TYPES: Readonly<Record<(typeof TABLE_COLUMNS)[number], FieldType>> = {
+  id: fieldTypes.bigint({ unsigned: true }),
+  select_type: NAME,
+  table: NAME,
+  partitions: fieldTypes.longtext(),
+  type: NAME,
+  possible_keys: NAME,
+  key: NAME,
+  key_len: NAME,
+  ref: NAME,
+  rows: fieldTypes.bigint({ unsigned: true }),
+  filtered: { ...fieldTypes.double(), length: 5, scale: 2 },
+  Extra: NAME,
+};
+
+export type TableRow = readonly (string | number | null)[];
+
+/** The context from the operators above a table that appears in the table's row. */
+interface Above {
+  readonly id: number;
+  readonly type: string;
+  /** Extra notes from the operators above, which are shown in the first table's row. */
+  readonly extra: readonly string[];
+  /** Names of the columns that parameters stand for. */
+  readonly bound: ReadonlyMap<number, string>;
+  /** The evaluation context with the statement's parameters. */
+  readonly evaluation: EvaluationContext;
+  /** The number of keys in the ranges of the scans for which they were counted. */
+  readonly counts: ReadonlyMap<PhysicalScan, number>;
+}
+
+/** `plans` holds the statement's plan, followed by those of its initial subqueries. */
+export function explainTable(
+  plans: readonly PhysicalPlan[],
+  kind: string,
+  evaluation: EvaluationContext,
+  counts: Above['counts'],
+): readonly TableRow[] {
+  const queries = plans.filter((plan) => plan.kind !== 'stored-call');
+  const main = kind !== 'SIMPLE' || queries.length === 1 ? kind : 'PRIMARY';
+  return queries.flatMap((plan, i) =>
+    rowsOf(plan, { id: i + 1, type: i === 0 ? main : 'SUBQUERY', extra: [], bound: new Map(), evaluation, counts }),
+  );
+}
+
+/** Returns the row for the table that an INSERT or REPLACE writes. */
+export function insertRow(type: string, table: string): TableRow {
+  return row({ id: 1, type }, { table, type: 'ALL' });
+}
+
+function rowsOf(plan: PhysicalPlan, above: Above): readonly TableRow[] {
+  switch (plan.kind) {
+    case 'scan':
+      return [accessRow(plan, above, above.counts.get(plan))];
+    case 'point-get':
+      return [accessRow(plan, above, undefined)];
+    case 'reader':
+      return [accessRow({ ...plan.scan, passingRows: plan.estimatedRows }, above, above.counts.get(plan.scan))];
+    case 'values':
+    case 'stored-call':
+    case 'text-search':
+      return [row(above, { Extra: 'No tables used' })];
+    case 'virtual-scan':
+      return [row(above, { table: plan.alias, type: 'ALL', rows: plan.estimatedRows, filtered: 100 })];
+    case 'json-table': {
+      const Extra = 'Table function: json_table; Using temporary';
+      return [row(above, { table: plan.alias, type: 'ALL', rows: plan.estimatedRows, filtered: 100, Extra })];
+    }
+    case 'cte-scan': {
+      const name = plan.plan === undefined ? plan.alias : `<derived${above.id + 1}>`;
+      const own = row(above, { table: name, type: 'ALL', rows: plan.estimatedRows, filtered: 100 });
+      return [
+        own,
+        ...(plan.plan === undefined
+          ? []
+          : rowsOf(plan.plan, { ...above, id: above.id + 1, type: 'DERIVED', extra: [] })),
+      ];
+    }
+    case 'hash-join':
+      return [
+        ...rowsOf(plan.left, above),
+        ...rowsOf(plan.right, { ...above, extra: ['Using join buffer (hash join)'] }),
+      ];
+    case 'loop-join':
+      return [...rowsOf(plan.left, above), ...rowsOf(plan.right, { ...above, extra: ['Using join buffer'] })];
+    case 'index-join': {
+      const bound = new Map(above.bound);
+      for (const { column, slot } of plan.bindings) bound.set(slot, nameOf(plan.left, column));
+      return [...rowsOf(plan.left, above), ...rowsOf(plan.right, { ...above, extra: [], bound })];
+    }
+    case 'apply': {
+      if (plan.right.kind === 'stored-call' || plan.right.kind === 'values') return rowsOf(plan.left, above);
+      const bound = new Map(above.bound);
+      for (const { column, slot } of plan.bindings) bound.set(slot, nameOf(plan.left, column));
+      const isJoin = plan.mode.kind === 'join';
+      const inner = isJoin
+        ? { ...above, extra: [], bound }
+        : { ...above, id: above.id + 1, type: 'DEPENDENT SUBQUERY', extra: [], bound };
+      return [...rowsOf(plan.left, above), ...rowsOf(plan.right, inner)];
+    }
+    case 'sort':
+    case 'top-n':
+      return rowsOf(plan.child, withExtra(above, 'Using filesort'));
+    case 'aggregate':
+      return rowsOf(plan.child, plan.groupBy.length === 0 ? above : withExtra(above, 'Using temporary'));
+    case 'distinct':
+      return rowsOf(plan.child, withExtra(above, 'Using temporary'));
+    case 'filter': {
+      const [first, ...others] = rowsOf(plan.child, withExtra(above, 'Using where'));
+      return first === undefined ? [] : [first, ...others];
+    }
+    case 'set-operation': {
+      const [first, ...others] = plan.children;
+      const name = plan.operator.toUpperCase();
+      const ids = plan.children.map((_, i) => above.id + i).join(',');
+      return [
+        ...(first === undefined
+          ? []
+          : rowsOf(first, { ...above, type: above.type === 'SIMPLE' ? 'PRIMARY' : above.type, extra: [] })),
+        ...others.flatMap((child, i) => rowsOf(child, { ...above, id: above.id + i + 1, type: name, extra: [] })),
+        ...(plan.all
+          ? []
+          : [
+              row(
+                { ...above, type: `${name} RESULT` },
+                { id: null, table: `<${name.toLowerCase()}${ids}>`, type: 'ALL', Extra: 'Using temporary' },
+              ),
+            ]),
+      ];
+    }
+    default:
+      return physicalChildren(plan).flatMap((child) => rowsOf(child, above));
+  }
+}
+
+function withExtra(above: Above, extra: string): Above {
+  return above.extra.includes(extra) ? above : { ...above, extra: [...above.extra, extra] };
+}
+
+type Cells = Partial<Record<(typeof TABLE_COLUMNS)[number], string | number | null>>;
+
+function row(above: Pick<Above, 'id' | 'type'>, cells: Cells): TableRow {
+  const all: Cells = { id: above.id, select_type: above.type, ...cells };
+  return TABLE_COLUMNS.map((name) => all[name] ?? null);
+}
+
+/* ------------------------------------------------------------------ tables */
+
+type Access = PhysicalScan | PhysicalPointGet;
+
+function accessRow(plan: Access, above: Above, counted: number | undefined): TableRow {
+  const { table, estimatedRows, passingRows = estimatedRows, conditions } = plan;
+  const read = Math.max(1, estimatedRows);
+  const used = usedKey(plan);
+  const points =
+    plan.kind === 'point-get' ? plan.key.map((value) => [value]) : plan.ranges.points.map(({ values }) => values);
+  const type = accessType(plan);
+  const parts = keyPartsUsed(plan, points.length, used);
+  const isReference = type === 'const' || type === 'eq_ref' || type === 'ref';
+  const extra = [
+    ...(conditions.length > 0 || type === 'range' ? ['Using where'] : []),
+    ...indexUse(plan),
+    ...(plan.kind === 'scan' && plan.reverse ? ['Backward index scan'] : []),
+    ...above.extra,
+  ];
+  return row(above, {
+    table: plan.alias,
+    partitions: partitionsRead(plan, above.evaluation),
+    type: type === 'const' && above.bound.size > 0 ? 'eq_ref' : type,
+    possible_keys: possibleKeys(plan, used),
+    key: mergedKeys(plan) ?? used?.name ?? null,
+    key_len: used === undefined ? null : String(keyLength(table, used, parts)),
+    ref: isReference ? points.map(([value]) => reference(value, above.bound)).join(',') : null,
+    rows: counted === undefined ? read : Math.max(1, counted),
+    filtered: Math.min(100, (100 * Math.max(1, passingRows)) / read),
+    Extra: extra.length === 0 ? null : [...new Set(extra)].join('; '),
+  });
+}
+
+/** Lists the partitions that are read. A subpartition is prefixed with its partition's name. */
+function partitionsRead({ table, partitions }: Access, evaluation: EvaluationContext): string | null {
+  const { partitioning } = table;
+  if (partitioning === undefined || partitions === undefined) return null;
+  const leaves = partitionLeaves(partitioning);
+  const names = compilePartitions(
+    table,
+    partitions,
+  )(evaluation).map((at) => {
+    const { partition, subpartition } = leaves[at] as (typeof leaves)[number];
+    const { name, subpartitions } = partitioning.partitions[partition] as (typeof partitioning.partitions)[number];
+    const inner = subpartitions[subpartition];
+    return inner === undefined ? name : `${name}_${inner.name}`;
+  });
+  return names.length === 0 ? null : names.join(',');
+}
+
+function usedKey(plan: Access): IndexInfo | undefined {
+  const isByRecord = plan.kind === 'point-get' || plan.skipping !== undefined || isRestricted(plan.ranges);
+  return plan.index ?? (isByRecord ? plan.table.indexes.find(({ primary }) => primary) : undefined);
+}
+
+function indexUse(plan: Access): readonly string[] {
+  if (plan.kind !== 'scan') return [];
+  if (plan.skipping === undefined) return plan.covering ? ['Using index'] : [];
+  return [plan.skipping.loose === undefined ? 'Using index for skip scan' : 'Using index for group-by'];
+}
+
+function accessType(plan: Access): string {
+  if (plan.kind === 'point-get') return 'const';
+  if (plan.merged !== undefined) return 'index_merge';
+  if (plan.skipping !== undefined || plan.window !== undefined) return 'range';
+  if (plan.array !== undefined) return plan.array.needsAll ? 'ref' : 'range';
+  const { points, low, high, condition } = plan.ranges;
+  const isRange = low !== undefined || high !== undefined || condition !== undefined;
+  if (isRange || points.some(({ values }) => values.length !== 1)) return 'range';
+  if (points.length > 0) return 'ref';
+  return plan.index === undefined ? 'ALL' : 'index';
+}
+
+function keyPartsUsed(plan: Access, points: number, used: IndexInfo | undefined): number {
+  if (plan.kind === 'point-get') return points;
+  const { low, high, condition } = plan.ranges;
+  const isRange = low !== undefined || high !== undefined || condition !== undefined;
+  if (points === 0 && !isRange) return used?.columns.length ?? 0;
+  return Math.max(points + (isRange ? 1 : 0), condition === undefined ? 0 : partsTested(condition));
+}
+
+function partsTested(condition: KeyCondition): number {
+  return 'conditions' in condition
+    ? condition.conditions.reduce((most, one) => Math.max(most, partsTested(one)), 0)
+    : condition.part + 1;
+}
+
+/** Lists the used index and those whose first column appears in the conditions. */
+function possibleKeys({ table, conditions, columns, offsets }: Access, used: IndexInfo | undefined): string | null {
+  const named = new Set<number>();
+  for (const condition of conditions) {
+    for (const position of columnUids(condition)) if (position < columns.length) named.add(offsets[position] as number);
+  }
+  const names = table.indexes
+    .filter((index) => index === used || (!index.invisible && named.has(index.columns[0]?.columnOffset ?? -1)))
+    .map(({ name }) => name);
+  return names.length === 0 ? null : names.join(',');
+}
+
+function reference(value: Expression | undefined, bound: ReadonlyMap<number, string>): string {
+  if (value?.kind === 'parameter') return bound.get(value.index) ?? 'const';
+  return value?.kind === 'constant' ? 'const' : 'func';
+}
+
+/** Returns database.table.column, or 'func' for a computed column. */
+function nameOf(plan: PhysicalPlan, position: number): string {
+  const source = columnSource(plan, position);
+  return source === undefined ? 'func' : `${source.database}.${source.table}.${source.column}`;
+}
+
+/* ------------------------------------------------------------------ key lengths */
+
+/** MySQL counts a bounding box of four doubles, and two bytes for its length. */
+const SPATIAL_KEY_LENGTH = 34;
+
+function keyLength(table: TableInfo, index: IndexInfo, parts: number): number {
+  if (index.kind === 'spatial') return SPATIAL_KEY_LENGTH;
+  let bytes = 0;
+  for (const { columnOffset, prefixLength } of [...index.columns, ...suffixColumns(table, index)].slice(0, parts)) {
+    const { type } = table.columns[columnOffset] as ColumnInfo;
+    bytes += valueBytes(type, prefixLength) + (type.nullable ? 1 : 0);
+  }
+  return bytes;
+}
+
+const VARYING: ReadonlySet<string> = new Set([
+  'varchar',
+  'varbinary',
+  'text',
+  'blob',
+  'tinytext',
+  'tinyblob',
+  'mediumtext',
+  'mediumblob',
+  'longtext',
+  'longblob',
+]);
+
+/** Returns a value's key length as in InnoDB. A string counts its maximum bytes, plus two if its length varies. */
+function valueBytes(type: FieldType, prefixLength: number): number {
+  const { name, length, scale } = type;
+  const fraction = Math.ceil(Math.max(0, scale) / 2);
+  switch (type.class) {
+    case 'string':
+    case 'bytes': {
+      const units = prefixLength > 0 ? prefixLength : length;
+      return units * type.charset.maxBytes + (VARYING.has(name) ? 2 : 0);
+    }
+    case 'decimal':
+      return decimalBinarySize(length, scale);
+    case 'real':
+      return name === 'float' ? 4 : 8;
+    case 'datetime':
+      return name === 'date' ? 3 : (name === 'timestamp' ? 4 : 5) + fraction;
+    case 'time':
+      return 3 + fraction;
+    case 'enum':
+      return type.elements.length > 255 ? 2 : 1;
+    case 'set':
+      return Math.max(1, Math.ceil(type.elements.length / 8));
+    default:
+      if (name === 'year') return 1;
+      return name === 'bit' ? Math.ceil(length / 8) : (INTEGER_BYTES[name as keyof typeof INTEGER_BYTES] ?? 8);
+  }
+}

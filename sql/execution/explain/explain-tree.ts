@@ -1,0 +1,274 @@
+/**
+ * EXPLAIN FORMAT=TREE and EXPLAIN ANALYZE, in MySQL 8's wording. Each operator has a line with its cost and row count.
+ */
+
+import { assertNever } from '../../../base/index.ts';
+import type { Expression } from '../../../engine/index.ts';
+import { rangeParts } from '../../planning/optimizer/access-path.ts';
+import { shownCost } from '../../planning/optimizer/physical-cost.ts';
+import { isRestricted } from '../../planning/plan/key-ranges.ts';
+import {
+  type PhysicalHashJoin,
+  type PhysicalLoopJoin,
+  type PhysicalPlan,
+  type PhysicalPointGet,
+  type PhysicalReader,
+  type PhysicalScan,
+  physicalChildren,
+} from '../../planning/plan/physical-plan.ts';
+import { rangeText } from '../../planning/plan/range-text.ts';
+import type { OperatorWatch } from '../executor/instrumented-operator.ts';
+import { nameParameters, printOver } from './column-names.ts';
+import { mergedKeys } from './index-merge-text.ts';
+
+interface Step {
+  readonly text: string;
+  /** Absent for steps that only give their child a name. */
+  readonly plan?: PhysicalPlan | undefined;
+  readonly children: readonly Step[];
+}
+
+export function explainTree(plans: readonly PhysicalPlan[], watch: OperatorWatch | undefined): string {
+  const drawn = plans.map((plan, i) => (i === 0 ? '' : HEADING) + draw(stepOf(plan), i === 0 ? 0 : 1, watch));
+  return nameParameters(drawn.join(''), plans);
+}
+
+const HEADING = '-> Select (subquery, computed first)\n';
+
+function draw({ text, plan, children }: Step, depth: number, watch: OperatorWatch | undefined): string {
+  const own = `${'    '.repeat(depth)}-> ${text}${plan === undefined ? '' : figuresOf(plan, watch)}\n`;
+  return own + children.map((child) => draw(child, depth + 1, watch)).join('');
+}
+
+/** Formats the estimates and the measured statistics. As in MySQL, the latter are averages per loop. */
+function figuresOf(plan: PhysicalPlan, watch: OperatorWatch | undefined): string {
+  const estimated = `  (cost=${short(shownCost(plan))} rows=${short(plan.estimatedRows)})`;
+  if (watch === undefined) return estimated;
+  const figures = watch.figuresOf(plan);
+  if (figures === undefined || figures.loops === 0) return `${estimated} (never executed)`;
+  const { loops, rows, firstMs, totalMs } = figures;
+  const time = `${short(firstMs / loops)}..${short(totalMs / loops)}`;
+  const { isColumnar, packs, reads, fallback, spills } = figures;
+  // A columnar scan falls back to the row store if its replica is unavailable.
+  const engine = isColumnar === true ? ' engine=columnar' : hasColumnarScan(plan) ? ' engine=rows' : '';
+  const threads = figures.threads === undefined ? '' : ` threads=${figures.threads}`;
+  const skipped = packs === undefined ? '' : ` skipped=${packs.skipped}/${packs.packs} packs`;
+  const read = reads?.misses
+    ? ` cached=${reads.hits}/${reads.hits + reads.misses} parts read=${reads.bytes} bytes`
+    : '';
+  const spilled = spills === undefined ? '' : ` spilled=${spills} parts`;
+  const reason = fallback === undefined ? '' : ` fallback="${fallback}"`;
+  return `${estimated} (actual time=${time} rows=${short(rows / loops)} loops=${loops}${engine}${threads}${skipped}${read}${spilled}${reason})`;
+}
+
+function hasColumnarScan(plan: PhysicalPlan): boolean {
+  return plan.kind === 'scan' ? plan.isColumnar === true : physicalChildren(plan).some(hasColumnarScan);
+}
+
+/** Formats a number with three significant digits, as MySQL does. */
+function short(value: number): string {
+  if (value >= 1e6) return value.toExponential(2).replace(/\.?0+e/, 'e');
+  return value >= 100 ? value.toFixed(0) : String(Number(value.toPrecision(3)));
+}
+
+type Inputs = readonly PhysicalPlan[];
+
+const NO_INPUT: Inputs = [];
+
+function list(expressions: readonly Expression[], inputs: Inputs = NO_INPUT): string {
+  return expressions.map((expression) => printOver(expression, inputs)).join(', ');
+}
+
+function stepOf(plan: PhysicalPlan): Step {
+  const step = (text: string, ...children: readonly PhysicalPlan[]): Step => ({
+    text,
+    plan,
+    children: children.map(stepOf),
+  });
+  switch (plan.kind) {
+    case 'point-get':
+      return step(pointText(plan));
+    case 'scan':
+      return step(scanText(plan));
+    case 'reader':
+      return step(readerText(plan));
+    case 'virtual-scan':
+      return step(`Table scan on ${plan.alias}`);
+    case 'values':
+    case 'stored-call':
+    case 'text-search':
+      return step('Rows fetched before execution');
+    case 'json-table':
+      return step('Materialize table function');
+    case 'filter':
+      return step(`Filter: ${conditionText(plan.conditions, [plan.child])}`, plan.child);
+    case 'project':
+      return stepOf(plan.child);
+    case 'hash-join':
+    case 'loop-join':
+      return { text: joinText(plan), plan, children: [stepOf(plan.left), hashed(plan)] };
+    case 'index-join':
+      return step(JOINS[plan.type][1], plan.left, plan.right);
+    case 'apply':
+      if (plan.keys !== undefined) return step('Hash lookup of IN', plan.left, plan.right);
+      return step(
+        APPLIED[plan.mode.kind === 'join' && plan.mode.outer ? 'left' : plan.mode.kind],
+        plan.left,
+        plan.right,
+      );
+    case 'aggregate': {
+      const calls = plan.aggregates.map(
+        ({ descriptor }) => `${descriptor.name}(${list(descriptor.args, [plan.child]) || '0'})`,
+      );
+      const text = plan.groupBy.length === 0 ? 'Aggregate' : 'Group aggregate';
+      return step(
+        calls.length === 0 ? `${text}: ${list(plan.groupBy, [plan.child])}` : `${text}: ${calls.join(', ')}`,
+        plan.child,
+      );
+    }
+    case 'expand':
+      return step('Repeat rows for ROLLUP', plan.child);
+    case 'window':
+      return step(
+        `Window aggregate: ${plan.calls.map(({ descriptor }) => `${descriptor.name}()`).join(', ')}`,
+        plan.child,
+      );
+    case 'sort':
+      return step(`Sort: ${orderText(plan.items, [plan.child])}`, plan.child);
+    case 'top-n':
+      return step(
+        `Sort: ${orderText(plan.items, [plan.child])}, limit input to ${limitText(plan)} row(s) per chunk`,
+        plan.child,
+      );
+    case 'limit':
+      return step(`${plan.offset === undefined ? 'Limit' : 'Limit/Offset'}: ${limitText(plan)} row(s)`, plan.child);
+    case 'distinct':
+      return step('Temporary table with deduplication', plan.child);
+    case 'max-one-row':
+      return step('At most one row', plan.child);
+    case 'exchange':
+      return step(
+        `Exchange between the columnar nodes${plan.key === undefined ? '' : ` by ${list([plan.key], [plan.child])}`}`,
+        plan.child,
+      );
+    case 'set-operation': {
+      const name = { union: 'Union', intersect: 'Intersect', except: 'Except' }[plan.operator];
+      return step(plan.all ? `${name} all` : `${name} materialize with deduplication`, ...plan.children);
+    }
+    case 'cte-scan':
+      return plan.plan === undefined
+        ? step(`Scan new records on ${plan.alias}`)
+        : step(`Table scan on ${plan.alias}, materialized once`, plan.plan);
+    case 'recursive-cte':
+      return {
+        text: 'Materialize recursive CTE',
+        plan,
+        children: [stepOf(plan.seed), { text: 'Repeat until convergence', children: [stepOf(plan.step)] }],
+      };
+    default:
+      return assertNever(plan);
+  }
+}
+
+const APPLIED = {
+  join: 'Nested loop inner join',
+  left: 'Nested loop left join',
+  scalar: 'Nested loop with a dependent subquery',
+  exists: 'Nested loop with a dependent EXISTS',
+  quantified: 'Nested loop with a dependent IN, ANY or ALL',
+} as const;
+
+const JOINS = {
+  inner: ['Inner hash join', 'Nested loop inner join'],
+  left: ['Left hash join', 'Nested loop left join'],
+  semi: ['Hash semijoin', 'Nested loop semijoin'],
+  anti: ['Hash antijoin', 'Nested loop antijoin'],
+  'null-aware-anti': ['Hash antijoin', 'Nested loop antijoin'],
+} as const;
+
+function joinText(plan: PhysicalHashJoin | PhysicalLoopJoin): string {
+  const [hash, loop] = JOINS[plan.type];
+  const extra =
+    plan.conditions.length === 0
+      ? ''
+      : `, extra conditions: ${conditionText(plan.conditions, [plan.left, plan.right])}`;
+  if (plan.kind === 'loop-join')
+    return plan.conditions.length === 0
+      ? loop
+      : `${loop} on ${conditionText(plan.conditions, [plan.left, plan.right])}`;
+  const keys = plan.leftKeys.map(
+    (key, i) => `(${list([key], [plan.left])} = ${list([plan.rightKeys[i] as Expression], [plan.right])})`,
+  );
+  return `${hash} ${keys.join(', ')}${extra}`;
+}
+
+/** Returns the step for the build side of a join. */
+function hashed(plan: PhysicalHashJoin | PhysicalLoopJoin): Step {
+  const right = stepOf(plan.right);
+  return plan.kind === 'loop-join' ? right : { text: 'Hash', children: [right] };
+}
+
+function conditionText(conditions: readonly Expression[], inputs: Inputs): string {
+  const printed = conditions.map((condition) => printOver(condition, inputs));
+  return printed.length === 1 && printed[0]?.startsWith('(') === true ? printed[0] : `(${printed.join(' and ')})`;
+}
+
+function orderText(
+  items: readonly { readonly expression: Expression; readonly descending: boolean }[],
+  inputs: Inputs,
+): string {
+  return items
+    .map(({ expression, descending }) => `${printOver(expression, inputs)}${descending ? ' DESC' : ''}`)
+    .join(', ');
+}
+
+function limitText({ count, offset }: { readonly count: Expression; readonly offset: Expression | undefined }): string {
+  return offset === undefined ? list([count]) : `${list([count])}/${list([offset])}`;
+}
+
+/* ------------------------------------------------------------------ tables */
+
+function keyName({ index, table }: Pick<PhysicalScan, 'index' | 'table'>): string {
+  return index?.name ?? table.indexes.find(({ primary }) => primary)?.name ?? 'PRIMARY';
+}
+
+function pointText({ alias, table, index, key }: PhysicalPointGet): string {
+  const columns = (index ?? table.indexes.find(({ primary }) => primary))?.columns ?? [];
+  const parts = key.map((value, i) => `${table.columns[columns[i]?.columnOffset ?? -1]?.name} = ${list([value])}`);
+  return `Single-row index lookup on ${alias} using ${keyName({ index, table })} (${parts.join(', ')})`;
+}
+
+function scanText(scan: PhysicalScan): string {
+  const { alias, table, index, covering, ranges, reverse } = scan;
+  const isTable = index === undefined;
+  const order = reverse ? ' (reverse)' : '';
+  if (scan.isColumnar === true) return `Columnar scan on ${alias}`;
+  if (scan.merged !== undefined) return `Index merge on ${alias} using ${mergedKeys(scan)}`;
+  if (scan.window !== undefined) return `Index range scan on ${alias} using ${keyName(scan)}`;
+  if (scan.array !== undefined) return `Index lookup on ${alias} using ${keyName(scan)} (${list([scan.array.wanted])})`;
+  if (scan.skipping !== undefined) {
+    const purpose = scan.skipping.loose === undefined ? '' : ' for grouping';
+    return `${covering ? 'Covering index' : 'Index'} skip scan${purpose} on ${alias} using ${keyName(scan)}`;
+  }
+  if (isTable && !isRestricted(ranges)) return `Table scan on ${alias}${order}`;
+  const start = covering ? 'Covering index' : 'Index';
+  const name = `on ${alias} using ${keyName(scan)}`;
+  if (!isRestricted(ranges)) return `${start} scan ${name}${order}`;
+  const { points, low, high, condition } = ranges;
+  const isLookup = low === undefined && high === undefined && condition === undefined;
+  if (!isLookup || points.some(({ values }) => values.length !== 1)) {
+    return `${start} range scan ${name} over ${rangeText(ranges).replace(/`(\w+)`/g, '$1')}${order}`;
+  }
+  const columns = rangeParts(table, index);
+  const parts = points.map(({ values }, i) => {
+    const column = table.columns[columns[i]?.offset ?? -1]?.name ?? '_tidb_rowid';
+    return `${column} = ${list(values)}`;
+  });
+  return `${start} lookup ${name} (${parts.join(', ')})${order}`;
+}
+
+/** Describes a reader: the table access, followed by the pushed-down operators in execution order. */
+function readerText({ scan, dag, lookup }: PhysicalReader): string {
+  const steps = [...(lookup?.dag.executors ?? []), ...dag.executors].map(({ kind }) => kind);
+  return `${scanText(scan)}${steps.length === 0 ? '' : `, with ${steps.join(', ')} in the stores`}`;
+}

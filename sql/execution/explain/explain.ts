@@ -1,0 +1,291 @@
+/**
+ * EXPLAIN. The formats TRADITIONAL, TREE and JSON are MySQL's. Any other, such as TiDB's ROW and BRIEF, shows the
+ * physical plan as a tree with one row per operator. ANALYZE runs the query first.
+ */
+
+import { chain, type ValueOrPromise } from '../../../base/index.ts';
+import { type FieldType, fieldTypes, printExpression, sqlErrors, Values } from '../../../engine/index.ts';
+import type { ExplainStatement } from '../../../parser/index.ts';
+import type { PreparedQuery } from '../../planning/binder/prepare-query.ts';
+import { isRestricted } from '../../planning/plan/key-ranges.ts';
+import { type PhysicalPlan, type PhysicalReader, physicalChildren } from '../../planning/plan/physical-plan.ts';
+import { rangeText } from '../../planning/plan/range-text.ts';
+import type { ResultColumn } from '../../statement/result.ts';
+import type { ExecutablePlan, StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
+import { okOutcome } from '../dml/write-outcome.ts';
+import { PointSelectPlan } from '../executor/point-select.ts';
+import { SelectPlan } from '../executor/select-plan.ts';
+import { analyzeQuery } from './analyzed-query.ts';
+import { explainJson } from './explain-json.ts';
+import { type ReaderStep, readerLines } from './explain-reader.ts';
+import { explainTable, insertRow, TABLE_COLUMNS, TABLE_TYPES } from './explain-table.ts';
+import { explainTree } from './explain-tree.ts';
+import { mergedKeys } from './index-merge-text.ts';
+import { countRanges } from './range-counts.ts';
+import { separateFilters } from './separate-filters.ts';
+
+const SUMMARY_COLUMNS = ['id', 'estRows', 'task', 'access object', 'operator info'];
+const QUERY_NOTE = 1003;
+const TEXT_COLUMN = ['EXPLAIN'];
+
+export interface ExplainOptions {
+  /** The query that finds the rows of a write statement. */
+  readonly source: Explained | undefined;
+  /** The value of explain_format. */
+  readonly sessionFormat: string;
+  /** Returns the query with qualified names, for the note that follows MySQL's table. */
+  queryText(): string | undefined;
+}
+
+export function explainPlan(
+  node: ExplainStatement,
+  target: ExecutablePlan | undefined,
+  { source, sessionFormat, queryText }: ExplainOptions,
+): ExecutablePlan {
+  if (target === undefined) throw sqlErrors.notSupportedYet('EXPLAIN of this statement');
+  const { format, into } = node;
+  if (into !== undefined && format !== 'json') throw sqlErrors.explainIntoFormat(format);
+  if (node.analyze) return analyzePlan(node, target);
+  const plans = plansOf(physicalOf(target) ?? source);
+  if (into !== undefined) return storing(target, into, () => explainJson(plans[0], plans.slice(1)));
+  switch (format ?? sessionFormat.toLowerCase()) {
+    case 'tree':
+      return answering(target, TEXT_COLUMN, () => [[explainTree(plans.map(separateFilters), undefined)]]);
+    case 'json':
+      return answering(target, TEXT_COLUMN, () => [[explainJson(plans[0], plans.slice(1))]]);
+    case 'traditional':
+    case 'traditional_strict':
+      return answering(
+        target,
+        TABLE_COLUMNS,
+        (statement) => tableRows(node, plans, statement, queryText()),
+        TABLE_TYPES,
+      );
+    default:
+      return answering(target, SUMMARY_COLUMNS, () =>
+        plans.flatMap((plan) => describe(plan, '', '')).map(({ cells }) => cells),
+      );
+  }
+}
+
+async function tableRows(
+  node: ExplainStatement,
+  plans: readonly PhysicalPlan[],
+  statement: StatementContext,
+  note: string | undefined,
+): Promise<Rows> {
+  if (note !== undefined) statement.warn({ level: 'Note', errno: QUERY_NOTE, message: note });
+  const explained = node.target.kind === 'statement' ? node.target.statement : undefined;
+  const kind = explained?.kind === 'update' || explained?.kind === 'delete' ? explained.kind.toUpperCase() : 'SIMPLE';
+  const rows = explainTable(plans, kind, statement.evaluation, await countRanges(plans, statement));
+  if (explained?.kind !== 'insert') return rows;
+  const target = insertRow(explained.replace ? 'REPLACE' : 'INSERT', explained.table.name.name);
+  return explained.source.kind === 'query' ? [target, ...rows] : [target];
+}
+
+type Explained = Pick<PreparedQuery, 'plan' | 'initial'>;
+
+function physicalOf(target: ExecutablePlan): Explained | undefined {
+  return target instanceof SelectPlan || target instanceof PointSelectPlan ? target.physical : undefined;
+}
+
+/** Returns the statement's plan, followed by those of its initial subqueries. */
+function plansOf(physical: Explained | undefined): readonly PhysicalPlan[] {
+  return physical === undefined ? [] : [physical.plan, ...physical.initial.map(({ plan }) => plan)];
+}
+
+/** Returns the plan for EXPLAIN ANALYZE, which runs the query to completion and reports operator statistics. */
+function analyzePlan({ format }: ExplainStatement, target: ExecutablePlan): ExecutablePlan {
+  if (format !== undefined && format !== 'tree') {
+    throw sqlErrors.notSupportedYet(`EXPLAIN ANALYZE with ${format.toUpperCase()} format`);
+  }
+  if (!(target instanceof SelectPlan || target instanceof PointSelectPlan)) {
+    return answering(target, TEXT_COLUMN, () => [['<not executable by iterator executor>\n']]);
+  }
+  const { physical } = target;
+  const analyze = (statement: StatementContext): Promise<string> =>
+    analyzeQuery(physical, statement, (prepared) => new SelectPlan({ ...physical, ...prepared }));
+  const plan = answering(target, TEXT_COLUMN, async (statement) => [[await analyze(statement)]]);
+  if (target instanceof PointSelectPlan || target.columnarTables.length === 0) return plan;
+  return new AnalyzedSelect(physical, plan);
+}
+
+/** EXPLAIN ANALYZE of a columnar query. It is a SelectPlan so that it is sent to the replica process. */
+class AnalyzedSelect extends SelectPlan {
+  readonly #fromRows: ExecutablePlan;
+
+  constructor(physical: PreparedQuery, fromRows: ExecutablePlan) {
+    super(physical, fromRows);
+    this.#fromRows = fromRows;
+  }
+
+  override execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
+    return this.#fromRows.execute(statement);
+  }
+}
+
+type Rows = readonly (readonly (string | number | null)[])[];
+
+/** Returns a plan that outputs `rows`. Explaining a view requires the privileges to see its definition. */
+function answering(
+  target: ExecutablePlan,
+  names: readonly string[],
+  rows: (statement: StatementContext) => ValueOrPromise<Rows>,
+  types: Readonly<Record<string, FieldType>> = {},
+): ExecutablePlan {
+  const columns = names.map(
+    (name): ResultColumn => ({
+      database: '',
+      table: '',
+      originalTable: '',
+      name,
+      originalName: '',
+      type: types[name] ?? fieldTypes.longtext(),
+      flags: 0,
+    }),
+  );
+  return {
+    columns,
+    cacheable: false,
+    fixedSlots: [],
+    isWrite: false,
+    needs: target.needs.map((need) => (need.kind === 'view' ? { ...need, isExplained: true } : need)),
+    execute: (statement) =>
+      chain(
+        rows(statement),
+        (found): StatementOutcome => ({
+          kind: 'rows',
+          columns,
+          source: new Values(
+            columns.map(({ type }) => type),
+            found,
+          ),
+        }),
+      ),
+  };
+}
+
+/** EXPLAIN … INTO, which stores the text in a user variable instead of returning it. */
+function storing(target: ExecutablePlan, variable: string, text: () => string): ExecutablePlan {
+  return {
+    ...answering(target, [], () => []),
+    execute: ({ evaluation }) => {
+      evaluation.session.setUserVariable(variable, { value: text(), type: fieldTypes.longtext() });
+      return okOutcome({});
+    },
+  };
+}
+
+interface Line {
+  readonly depth: number;
+  readonly cells: readonly string[];
+}
+
+function describe(plan: PhysicalPlan, first: string, rest: string, depth = 0): Line[] {
+  if (plan.kind === 'reader') return describeReader(plan, first, rest, depth);
+  const task = plan.kind === 'scan' && plan.isColumnar === true ? 'mpp[tiflash]' : 'root';
+  const cells = [first + nameOf(plan), plan.estimatedRows.toFixed(2), task, objectOf(plan), infoOf(plan)];
+  const children = physicalChildren(plan);
+  const below = children.flatMap((child, i) => {
+    const isLast = i === children.length - 1;
+    return describe(child, `${rest}${isLast ? '└─' : '├─'}`, `${rest}${isLast ? '  ' : '│ '}`, depth + 1);
+  });
+  return [{ depth, cells }, ...below];
+}
+
+function describeReader(plan: PhysicalReader, first: string, rest: string, depth: number): Line[] {
+  const { root, branches } = readerLines(plan, objectOf(plan.scan), objectOf({ ...plan.scan, index: undefined }));
+  const line = (branch: string, at: number, { name, rows, task, object, info }: ReaderStep): Line => ({
+    depth: at,
+    cells: [branch + name, rows.toFixed(2), task, object, info],
+  });
+  const below = branches.flatMap((steps, b) => {
+    const isLast = b === branches.length - 1;
+    return steps.map((step, i) => {
+      const start =
+        i === 0 ? `${rest}${isLast ? '└─' : '├─'}` : `${rest}${isLast ? '  ' : '│ '}${'  '.repeat(i - 1)}└─`;
+      return line(start, depth + 1 + i, step);
+    });
+  });
+  return [line(first, depth, root), ...below];
+}
+
+const names: Readonly<Record<Exclude<PhysicalPlan['kind'], 'reader'>, string>> = {
+  'point-get': 'Point_Get',
+  scan: 'TableScan',
+  'virtual-scan': 'MemTableScan',
+  'json-table': 'JsonTable',
+  'stored-call': 'StoredCall',
+  'text-search': 'TextSearch',
+  values: 'TableDual',
+  filter: 'Selection',
+  project: 'Projection',
+  'hash-join': 'HashJoin',
+  'loop-join': 'NestedLoopJoin',
+  'index-join': 'IndexJoin',
+  apply: 'Apply',
+  aggregate: 'HashAgg',
+  expand: 'Expand',
+  window: 'Window',
+  sort: 'Sort',
+  'top-n': 'TopN',
+  limit: 'Limit',
+  distinct: 'Distinct',
+  'set-operation': 'SetOperation',
+  'cte-scan': 'CTEScan',
+  'recursive-cte': 'RecursiveCTE',
+  'max-one-row': 'MaxOneRow',
+  exchange: 'Exchange',
+};
+
+function nameOf(plan: Exclude<PhysicalPlan, PhysicalReader>): string {
+  if (plan.kind === 'scan' && plan.skipping !== undefined) return 'IndexSkipScan';
+  if (plan.kind === 'scan' && plan.index !== undefined) return plan.covering ? 'IndexScan' : 'IndexLookUp';
+  if (plan.kind === 'scan' && plan.merged !== undefined) return 'IndexMerge';
+  if (plan.kind === 'scan' && isRestricted(plan.ranges)) return 'TableRangeScan';
+  if (plan.kind === 'apply' && plan.mode.kind === 'join') return 'IndexJoin';
+  return names[plan.kind];
+}
+
+function objectOf(plan: PhysicalPlan): string {
+  if (plan.kind === 'point-get' || plan.kind === 'scan') {
+    const names = mergedKeys(plan) ?? plan.index?.name;
+    const index = names === undefined ? '' : `, index:${names}`;
+    return `table:${plan.alias}${index}`;
+  }
+  return plan.kind === 'virtual-scan' || plan.kind === 'cte-scan' ? `table:${plan.alias}` : '';
+}
+
+function infoOf(plan: PhysicalPlan): string {
+  const list = (expressions: readonly Parameters<typeof printExpression>[0][]): string =>
+    expressions.map((expression) => printExpression(expression)).join(', ');
+  switch (plan.kind) {
+    case 'scan': {
+      const filter = plan.conditions.length === 0 ? '' : `filter: ${list(plan.conditions)}`;
+      const order = plan.reverse ? 'descending' : '';
+      return [rangeText(plan.ranges), order, filter].filter((part) => part !== '').join(' ');
+    }
+    case 'point-get':
+      return list(plan.key);
+    case 'filter':
+      return list(plan.conditions);
+    case 'project':
+      return list(plan.expressions);
+    case 'hash-join':
+    case 'index-join':
+      return `${plan.type} join, equal: ${list(plan.leftKeys)} = ${list(plan.rightKeys)}`;
+    case 'loop-join':
+      return `${plan.type} join`;
+    case 'apply':
+      return plan.mode.kind;
+    case 'aggregate':
+      return `group by: ${list(plan.groupBy)}, ${plan.aggregates.map(({ descriptor }) => descriptor.name).join(', ')}`;
+    case 'sort':
+    case 'top-n':
+      return plan.items
+        .map((item) => `${printExpression(item.expression)}${item.descending ? ' desc' : ''}`)
+        .join(', ');
+    default:
+      return '';
+  }
+}

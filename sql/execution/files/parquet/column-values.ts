@@ -1,0 +1,60 @@
+/**
+ * Adapts the fields of a Parquet column to the table column that receives them. LOAD DATA passes fields as strings, and for some column
+ * types a number's digits mean something else than the number: '5' in a BIT column is 53, and '130' in a TIME column is 00:01:30.
+ */
+
+import type { SchemaElement } from 'hyparquet';
+import { sqlErrors } from '../../../../engine/index.ts';
+import { type Conversion, type FieldOf, fieldOf, NANOSECONDS_CUT } from './read-values.ts';
+
+const UUID_BYTES = 16;
+
+export function kindOf({
+  type,
+  converted_type: converted,
+  logical_type: logical,
+}: SchemaElement): 'number' | 'uuid' | 'other' {
+  const meaning = logical?.type ?? converted ?? '';
+  if (meaning === 'UUID') return 'uuid';
+  if (meaning === 'DECIMAL' || meaning === 'FLOAT16') return 'number';
+  const isNumeric = /^(BOOLEAN|INT32|INT64|FLOAT|DOUBLE)$/.test(type ?? '');
+  return isNumeric && !/^(DATE|TIME)/.test(meaning) ? 'number' : 'other';
+}
+
+/** `unitNanos` is set if the column holds durations. */
+export function fieldFor(element: SchemaElement, conversion: Conversion, unitNanos: bigint | undefined): FieldOf {
+  const { target } = conversion;
+  const kind = kindOf(element);
+  const plain = fieldOf(element, conversion);
+  if (kind === 'uuid' && target?.class === 'bytes' && target.charset.name === 'binary' && target.length === UUID_BYTES)
+    return (value) => value as Uint8Array;
+  if (kind !== 'number') return plain;
+  if (target?.name === 'time' && unitNanos !== undefined)
+    return (value) => timeText((value as bigint) * unitNanos, conversion);
+  if (target?.name !== 'bit' && target?.name !== 'year') return plain;
+  return (value) => {
+    const digits = plain(value);
+    if (typeof digits !== 'string') return digits;
+    if (target.name === 'bit') return bitsOf(digits, element.name);
+    return Number(digits) === 0 ? '0000' : digits;
+  };
+}
+
+function timeText(nanos: bigint, { report }: Conversion): string {
+  if (nanos % 1000n !== 0n) report(NANOSECONDS_CUT);
+  const length = nanos < 0n ? -nanos : nanos;
+  const seconds = length / 1_000_000_000n;
+  const clock = [seconds / 3600n, (seconds / 60n) % 60n, seconds % 60n].map((part) => String(part).padStart(2, '0'));
+  const fraction = String((length % 1_000_000_000n) / 1000n).padStart(6, '0');
+  return `${nanos < 0n ? '-' : ''}${clock.join(':')}.${fraction}`;
+}
+
+/** Returns big-endian bytes, with a negative number in 64-bit two's complement. Throws 1235 for a non-integer. */
+function bitsOf(digits: string, name: string): Uint8Array {
+  const whole = /^(-?\d+)(\.0*)?$/.exec(digits)?.[1];
+  if (whole === undefined)
+    throw sqlErrors.notSupportedYet(`the value ${digits} of column ${name} of the Parquet file in a BIT column`);
+  const number = BigInt(whole);
+  const hex = (number < 0n ? BigInt.asUintN(64, number) : number).toString(16);
+  return Buffer.from(hex.length % 2 === 0 ? hex : `0${hex}`, 'hex');
+}

@@ -1,0 +1,106 @@
+/**
+ * Converts Parquet's lists, maps and structs to JSON text, as a binary string. The file is read without its type
+ * annotations, so the library returns every group as an object and every repeated field as an array.
+ *
+ * https://github.com/apache/parquet-format/blob/master/LogicalTypes.md#nested-types
+ */
+
+import type { SchemaElement, SchemaTree } from 'hyparquet';
+import { sqlErrors } from '../../../../engine/index.ts';
+import { asBytes } from '../file-format.ts';
+import { kindOf } from './column-values.ts';
+import { type Conversion, fieldOf } from './read-values.ts';
+import { sqlTypeOf } from './sql-types.ts';
+
+/** The nesting limit of MySQL's JSON type. */
+const MAX_DEPTH = 100;
+
+type JsonOf = (value: unknown) => string;
+type Group = Readonly<Record<string, unknown>>;
+
+export function isNested({ element, children }: SchemaTree): boolean {
+  return children.length > 0 || element.repetition_type === 'REPEATED';
+}
+
+/** Throws 1235 for unsupported types. */
+export function jsonConverter(node: SchemaTree, conversion: Conversion): JsonOf {
+  if (node.path.length > MAX_DEPTH) throw new Error(`a column is nested more than ${MAX_DEPTH} levels deep`);
+  const single = singleConverter(node, conversion);
+  if (node.element.repetition_type === 'REPEATED') return (values) => `[${itemsOf(values).map(single).join()}]`;
+  return (value) => (value === null || value === undefined ? 'null' : single(value));
+}
+
+function itemsOf(values: unknown): readonly unknown[] {
+  return Array.from((values ?? []) as ArrayLike<unknown>);
+}
+
+/** Returns the converter for one occurrence of a field. */
+function singleConverter({ element, children }: SchemaTree, conversion: Conversion): JsonOf {
+  const [first] = children;
+  if (first === undefined) return primitiveConverter(element, conversion);
+  const meaning = element.logical_type?.type ?? element.converted_type;
+  if (meaning === 'VARIANT')
+    throw sqlErrors.notSupportedYet(`column ${element.name} of the Parquet file, which is of type VARIANT`);
+  const { name } = first.element;
+  const entries = (value: unknown): readonly Group[] => itemsOf((value as Group)[name]) as readonly Group[];
+  const [key, mapped] = first.children;
+  if (meaning === 'LIST') {
+    // In the legacy form with two levels, the repeated field is the element itself.
+    if (key === undefined || mapped !== undefined || name === 'array' || name.endsWith('_tuple')) {
+      const list = jsonConverter(first, conversion);
+      return (value) => list((value as Group)[name]);
+    }
+    const item = memberConverter(key, conversion);
+    return (value) => `[${entries(value).map(item).join()}]`;
+  }
+  if (meaning?.startsWith('MAP') === true && key !== undefined && mapped !== undefined) {
+    const [keyOf, valueJson] = [memberConverter(key, conversion), memberConverter(mapped, conversion)];
+    const member = (entry: Group): string => `${asString(keyOf(entry))}:${valueJson(entry)}`;
+    return (value) => `{${entries(value).map(member).join()}}`;
+  }
+  const members = children.map(
+    (child) => [JSON.stringify(asBytes(child.element.name)), memberConverter(child, conversion)] as const,
+  );
+  return (value) => `{${members.map(([label, json]) => `${label}:${json(value as Group)}`).join()}}`;
+}
+
+function memberConverter(member: SchemaTree, conversion: Conversion): (group: Group) => string {
+  const json = jsonConverter(member, conversion);
+  return (group) => json(group[member.element.name]);
+}
+
+function asString(json: string): string {
+  return json.startsWith('"') ? json : JSON.stringify(json);
+}
+
+/** The JSON type stores a number as a 64-bit integer or as a double. */
+function jsonHolds(decimal: string): boolean {
+  if (!decimal.includes('.') && BigInt.asIntN(64, BigInt(decimal)) === BigInt(decimal)) return true;
+  const digits = (text: string): string => text.replace(/e.*|\D/g, '').replace(/^0+|0+$/g, '');
+  return digits(String(Number(decimal))) === digits(decimal);
+}
+
+/** Bytes become a Base64 string. A number that JSON cannot hold becomes a string too. */
+function primitiveConverter(element: SchemaElement, conversion: Conversion): JsonOf {
+  const { target, report } = conversion;
+  if (element.type === 'BOOLEAN') return String;
+  if (sqlTypeOf(element) === 'LONGBLOB') {
+    return (value) => {
+      report('bytes became Base64 strings');
+      return `"${(value as Buffer).toString('base64')}"`;
+    };
+  }
+  const field = fieldOf(element, conversion);
+  const isNumber = kindOf(element) === 'number';
+  const mayRound = target?.class === 'json' && (element.logical_type?.type ?? element.converted_type) === 'DECIMAL';
+  return (value) => {
+    const text = field(value);
+    if (text === null) return 'null';
+    if (typeof text !== 'string') throw new Error(`column ${element.name} has a string that is not UTF-8`);
+    if (isNumber) {
+      if (mayRound ? jsonHolds(text) : !text.endsWith('Infinity')) return text;
+      report('numbers that the JSON type cannot hold exactly became strings');
+    }
+    return JSON.stringify(text);
+  };
+}

@@ -1,0 +1,144 @@
+/**
+ * Converts Parquet values to LOAD DATA fields, which are binary strings that are later converted to the column types.
+ * Numbers are decoded from their physical form rather than by the library, so nothing is rounded.
+ */
+
+import { isUtf8 } from 'node:buffer';
+import type { SchemaElement } from 'hyparquet';
+import { parseFloat16 } from 'hyparquet/src/convert.js';
+import {
+  canonicalInt,
+  DateTime,
+  Decimal,
+  type FieldType,
+  fieldTypes,
+  sqlErrors,
+  type TimeZone,
+  textFunction,
+} from '../../../../engine/index.ts';
+
+/** Converts a non-null value. Returns null if MySQL has no equivalent. */
+export type FieldOf = (value: unknown) => string | Uint8Array | null;
+
+export interface Conversion {
+  /** The session's time zone. */
+  readonly zone: TimeZone;
+  /** The type of the column that receives the values. It is undefined for a user variable. */
+  readonly target: FieldType | undefined;
+  /** Records that a value was changed, for a warning. */
+  report(change: string): void;
+}
+
+export const NANOSECONDS_CUT = 'nanoseconds were cut to microseconds';
+
+type TimeUnit = 'MILLIS' | 'MICROS' | 'NANOS';
+
+const MICROS_PER_DAY = 86_400_000_000n;
+const EPOCH_DAY = DateTime.of(1970, 1, 1).dayNumber;
+const DATETIME = fieldTypes.datetime(6);
+const UUID = /^(.{8})(.{4})(.{4})(.{4})(.{12})$/;
+
+function toMicros(value: unknown, unit: TimeUnit, { report }: Conversion): bigint {
+  const count = BigInt(value as number | bigint);
+  if (unit !== 'NANOS') return unit === 'MILLIS' ? count * 1000n : count;
+  if (count % 1000n !== 0n) report(NANOSECONDS_CUT);
+  return floor(count, 1000n);
+}
+
+function floor(value: bigint, divisor: bigint): bigint {
+  const quotient = value / divisor;
+  return value < 0n && quotient * divisor !== value ? quotient - 1n : quotient;
+}
+
+/** Strings are not always annotated, so any valid UTF-8 is treated as a string. */
+function textOrBytes(value: unknown): string | Uint8Array {
+  const bytes = value as Buffer;
+  return isUtf8(bytes) ? bytes.toString('latin1') : bytes;
+}
+
+/** Returns the converter for a primitive column. Throws 1235 for unsupported types. */
+export function fieldOf(element: SchemaElement, conversion: Conversion): FieldOf {
+  const { type, converted_type: converted, logical_type: logical, scale = 0 } = element;
+  const unit =
+    logical?.type === 'TIMESTAMP' || logical?.type === 'TIME'
+      ? logical.unit
+      : converted?.endsWith('_MILLIS') === true
+        ? 'MILLIS'
+        : 'MICROS';
+  if (converted === 'DECIMAL' || logical?.type === 'DECIMAL') {
+    return (value) => new Decimal(canonicalInt(unscaled(value)), scale).toString();
+  }
+  if (converted === 'DATE') return (value) => moment(BigInt(value as number) * MICROS_PER_DAY, fieldTypes.date());
+  if (logical?.type === 'TIMESTAMP' && !logical.isAdjustedToUTC)
+    return (value) => moment(toMicros(value, unit, conversion), DATETIME);
+  if (logical?.type === 'TIMESTAMP' || converted?.startsWith('TIMESTAMP_') === true) return instants(unit, conversion);
+  // The legacy timestamp type of Spark and Impala.
+  if (type === 'INT96') return instants('NANOS', conversion);
+  if (converted === 'TIME_MILLIS' || converted === 'TIME_MICROS' || logical?.type === 'TIME') {
+    const text = textFunction(fieldTypes.time(6));
+    return (value) => text(Number(toMicros(value, unit, conversion)));
+  }
+  if (logical?.type === 'UUID') return (value) => (value as Buffer).toString('hex').replace(UUID, '$1-$2-$3-$4-$5');
+  if (logical?.type === 'FLOAT16') return (value) => floatText(parseFloat16(value as Uint8Array), conversion);
+  if (converted === 'INTERVAL' || converted === 'BSON' || logical?.type === 'VARIANT') {
+    throw refused(element, `of type ${logical?.type ?? converted}`);
+  }
+  switch (type) {
+    case 'BOOLEAN':
+      return (value) => (value === true ? '1' : '0');
+    case 'INT32':
+    case 'INT64':
+      return integers(element);
+    case 'FLOAT':
+    case 'DOUBLE':
+      return (value) => floatText(value, conversion);
+    default:
+      return textOrBytes;
+  }
+}
+
+/** NaN is how pandas writes a missing value. */
+function floatText(value: unknown, { report }: Conversion): string | null {
+  if (!Number.isNaN(value)) return String(value);
+  report('NaN became NULL');
+  return null;
+}
+
+function integers({ type, converted_type: converted, logical_type: logical }: SchemaElement): FieldOf {
+  const isUnsigned = converted?.startsWith('UINT_') === true || (logical?.type === 'INTEGER' && !logical.isSigned);
+  if (!isUnsigned) return String;
+  return type === 'INT32'
+    ? (value) => String((value as number) >>> 0)
+    : (value) => String(BigInt.asUintN(64, value as bigint));
+}
+
+/** Converts timestamps that are stored in UTC. A TIMESTAMP column gets them with their offset, because a local time can be ambiguous. */
+function instants(unit: TimeUnit, conversion: Conversion): FieldOf {
+  const { zone, target, report } = conversion;
+  if (target?.name === 'timestamp') return (value) => `${moment(toMicros(value, unit, conversion), DATETIME)}+00:00`;
+  const change = `times in UTC were converted to the time zone ${zone.name}`;
+  return (value) => {
+    const micros = toMicros(value, unit, conversion);
+    const offset = zone.offsetSecondsAt(Number(micros));
+    if (offset !== 0) report(change);
+    return moment(micros + BigInt(offset) * 1_000_000n, DATETIME);
+  };
+}
+
+/** A date outside MySQL's range becomes a string that no date column accepts. */
+function moment(micros: bigint, type: FieldType): string {
+  const day = floor(micros, MICROS_PER_DAY);
+  const date = DateTime.fromDayNumber(Number(day) + EPOCH_DAY, Number(micros - day * MICROS_PER_DAY));
+  return date === undefined ? `day ${day} since 1970-01-01` : textFunction(type)(date);
+}
+
+/** Returns the unscaled value of a decimal. Bytes are big-endian two's complement. */
+function unscaled(value: unknown): bigint {
+  if (typeof value === 'bigint' || typeof value === 'number') return BigInt(value);
+  const bytes = value as Buffer;
+  return bytes.length === 0 ? 0n : BigInt.asIntN(bytes.length * 8, BigInt(`0x${bytes.toString('hex')}`));
+}
+
+function refused({ name }: SchemaElement, what: string): Error {
+  return sqlErrors.notSupportedYet(`column ${name} of the Parquet file, which is ${what}`);
+}

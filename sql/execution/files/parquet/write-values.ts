@@ -1,0 +1,97 @@
+/**
+ * Maps MySQL types to Parquet types. Invalid dates (0000-00-00, 2024-02-00) become NULL. A TIME may be negative or
+ * exceed a day, so it is written as a string.
+ */
+
+import type { SchemaElement } from 'hyparquet';
+import {
+  type DateTime,
+  type Datum,
+  type Decimal,
+  type FieldType,
+  instantOf,
+  isBitString,
+  type TimeZone,
+  textFunction,
+} from '../../../../engine/index.ts';
+import type { ResultColumn } from '../../../statement/result.ts';
+
+export interface ParquetColumn {
+  readonly element: SchemaElement;
+  /** Returns undefined for NULL. */
+  toParquet(value: NonNullable<Datum>): unknown;
+}
+
+const MICROS_PER_DAY = 86_400_000_000n;
+/** The decimal precision that fits in 32 and in 64 bits. */
+const INT32_DIGITS = 9;
+const INT64_DIGITS = 18;
+
+type Form = Omit<SchemaElement, 'name' | 'repetition_type'>;
+
+export function parquetColumn({ name, type }: Pick<ResultColumn, 'name' | 'type'>, zone: TimeZone): ParquetColumn {
+  const [form, toParquet] = formOf(type, zone);
+  return { element: { name, repetition_type: 'OPTIONAL', ...form }, toParquet };
+}
+
+function formOf(type: FieldType, zone: TimeZone): readonly [Form, ParquetColumn['toParquet']] {
+  // BIT values are written as bytes, as in the other file formats.
+  if (isBitString(type)) return [{ type: 'BYTE_ARRAY' }, bitsOf(type)];
+  switch (type.class) {
+    case 'int':
+      return integers(type);
+    case 'real':
+      return [{ type: type.name === 'float' ? 'FLOAT' : 'DOUBLE' }, (value) => value];
+    case 'decimal':
+      return decimals(type);
+    case 'bytes':
+      return [{ type: 'BYTE_ARRAY' }, (value) => value];
+    case 'datetime':
+      return type.name === 'date' ? days() : moments(type.name === 'timestamp' ? zone : undefined);
+    default:
+      return [{ type: 'BYTE_ARRAY', converted_type: 'UTF8', logical_type: { type: 'STRING' } }, textFunction(type)];
+  }
+}
+
+function bitsOf(type: FieldType): ParquetColumn['toParquet'] {
+  const text = textFunction(type);
+  return (value) => Buffer.from(text(value), 'latin1');
+}
+
+function integers(type: FieldType): readonly [Form, ParquetColumn['toParquet']] {
+  const { name, unsigned } = type;
+  const isLong = name === 'bigint' || (name === 'int' && unsigned);
+  if (!isLong) return [{ type: 'INT32' }, (value) => value];
+  const toLong = (value: Datum): bigint => BigInt(value as number | bigint);
+  if (!unsigned || name === 'int') return [{ type: 'INT64' }, toLong];
+  // No logical type INTEGER: hyparquet-writer encodes its bit width as i32 instead of i8, which other readers reject.
+  return [{ type: 'INT64', converted_type: 'UINT_64' }, toLong];
+}
+
+function decimals({ length: precision, scale }: FieldType): readonly [Form, ParquetColumn['toParquet']] {
+  const meaning = { converted_type: 'DECIMAL', precision, scale } as const;
+  const logical = { logical_type: { type: 'DECIMAL', precision, scale } } as const;
+  // The writer treats a bigint as the unscaled value.
+  const toParquet = (value: Datum): bigint => BigInt((value as Decimal).round(scale).coefficient);
+  if (precision <= INT32_DIGITS) return [{ type: 'INT32', ...meaning, ...logical }, toParquet];
+  if (precision <= INT64_DIGITS) return [{ type: 'INT64', ...meaning, ...logical }, toParquet];
+  const bits = (10n ** BigInt(precision)).toString(2).length + 1;
+  return [{ type: 'FIXED_LEN_BYTE_ARRAY', type_length: Math.ceil(bits / 8), ...meaning, ...logical }, toParquet];
+}
+
+function days(): readonly [Form, ParquetColumn['toParquet']] {
+  const form: Form = { type: 'INT32', converted_type: 'DATE', logical_type: { type: 'DATE' } };
+  return [form, (value) => (value as DateTime).epochDay];
+}
+
+/** With `zone`, values are converted to UTC. Without it, they are written as local times. */
+function moments(zone: TimeZone | undefined): readonly [Form, ParquetColumn['toParquet']] {
+  const logical = { type: 'TIMESTAMP', isAdjustedToUTC: zone !== undefined, unit: 'MICROS' } as const;
+  const toParquet = (value: Datum): bigint | undefined => {
+    const { epochDay, micros } = value as DateTime;
+    if (epochDay === undefined) return undefined;
+    const local = BigInt(epochDay) * MICROS_PER_DAY + BigInt(micros);
+    return zone === undefined ? local : BigInt(instantOf(value as DateTime, zone));
+  };
+  return [{ type: 'INT64', logical_type: logical }, toParquet];
+}

@@ -1,0 +1,492 @@
+/** Compiles the AST of a stored program body into steps. It throws the errors that MySQL raises at CREATE time. */
+
+import { chain, type ValueOrPromise } from '../../../base/index.ts';
+import { type ColumnAssigner, type FieldType, fieldTypes, sqlErrors } from '../../../engine/index.ts';
+import type * as ast from '../../../parser/index.ts';
+import type { Activation, Code, Step, StepKind } from './activation.ts';
+import { assignerTo } from './assigner.ts';
+import { BodyCondition, BodyExpression, type BoundExpression } from './body-expression.ts';
+import { compileSql } from './body-sql.ts';
+import type { HandledCondition, Handler, HandlerScope } from './conditions.ts';
+import { Cursor } from './cursor.ts';
+import type { BodySql } from './program-host.ts';
+import {
+  NameScope,
+  type Names,
+  sentTypeOf,
+  type TriggerRows,
+  type Variable,
+  withPlaceholders,
+} from './variable-names.ts';
+
+/** A jump target. Its position is filled in when it is known. */
+export interface Target {
+  at: number;
+}
+
+interface Label {
+  readonly name: string;
+  /** Undefined for a block, which ITERATE cannot name. */
+  readonly start: Target | undefined;
+  readonly end: Target;
+}
+
+interface CursorQuery {
+  readonly statement: BodySql;
+  readonly variables: readonly Variable[];
+}
+
+export type ProgramType = 'procedure' | 'function' | 'trigger' | 'event';
+
+export interface BodyContext {
+  readonly type: ProgramType;
+  readonly source: Buffer;
+  typeOf(name: string, type: ast.DataType): FieldType;
+  /** The return type, for a function. */
+  readonly returns?: { readonly name: string; readonly type: FieldType } | undefined;
+  readonly rows?: TriggerRows | undefined;
+  /** Set at CREATE time. It throws 1193 for an unknown system variable. */
+  readonly checkVariable?: ((name: string) => void) | undefined;
+}
+
+export class BodyCompiler {
+  readonly context: BodyContext;
+  readonly #steps: Step[] = [];
+  readonly #scopes: (HandlerScope | undefined)[] = [];
+  readonly #next: Target[] = [];
+  readonly #kinds: StepKind[] = [];
+  readonly #variables: Variable[] = [];
+  #names = new NameScope();
+  #handlers: HandlerScope | undefined;
+  #labels: readonly Label[] = [];
+  #cursors = 0;
+  /** By the cursors' numbers. */
+  readonly #cursorQueries: CursorQuery[] = [];
+  hasReturn = false;
+
+  constructor(context: BodyContext) {
+    this.context = context;
+    if (context.rows !== undefined) {
+      context.rows.keep = (variable) => this.#keep(variable);
+    }
+  }
+
+  get names(): Names {
+    return { scope: this.#names, rows: this.context.rows };
+  }
+
+  get source(): Buffer {
+    return this.context.source;
+  }
+
+  finish(): Code {
+    return {
+      steps: this.#steps,
+      scopes: this.#scopes,
+      next: this.#next,
+      kinds: this.#kinds,
+      variables: this.#variables,
+    };
+  }
+
+  /** The index of the step that will follow the next one emitted. */
+  get nextStep(): number {
+    return this.#steps.length + 1;
+  }
+
+  /**
+   * Returns whether the variable can be an OUT argument of CALL. OLD columns never can, and NEW columns only in a
+   * BEFORE trigger.
+   */
+  mayAssign(variable: Variable): boolean {
+    const { rows } = this.context;
+    const row = rows?.rowOf(variable);
+    return row === undefined || (row === 'new' && rows?.time === 'BEFORE');
+  }
+
+  /** Throws 1331. */
+  declare(name: string, type: FieldType, isUntyped = false): Variable {
+    const key = name.toLowerCase();
+    if (this.#names.variables.has(key)) throw sqlErrors.spDupVar(name);
+    const variable = this.#keep({ name, type, isUntyped });
+    this.#names.variables.set(key, variable);
+    return variable;
+  }
+
+  #keep(declared: Pick<Variable, 'name' | 'type' | 'isUntyped'>): Variable {
+    const variable = { ...declared, slot: this.#variables.length, sentType: sentTypeOf(declared.type) };
+    this.#variables.push(variable);
+    return variable;
+  }
+
+  /** Appends a step. `next` is where a CONTINUE handler resumes, by default the following step. */
+  emit(step: Step, kind: StepKind, next?: Target): number {
+    const needs = this.context.rows?.takeNeeds() ?? [];
+    const checked: Step = (run) => {
+      run.host.checkPrivileges(needs);
+      return step(run);
+    };
+    const at = this.#steps.push(needs.length === 0 ? step : checked) - 1;
+    this.#scopes.push(this.#handlers);
+    this.#kinds.push(kind);
+    this.#next.push(next ?? { at: at + 1 });
+    return at;
+  }
+
+  #place(target: Target): void {
+    target.at = this.#steps.length;
+  }
+
+  #jump(target: Target): void {
+    this.emit(() => target.at, 'silent');
+  }
+
+  /** Emits a step that falls through if the condition is true, and otherwise jumps to `otherwise`. */
+  #unless(node: ast.Expression, otherwise: Target, end: Target): void {
+    const condition = new BodyCondition(node, this.source, this.names);
+    const after = this.nextStep;
+    const choose = (isTrue: boolean): number => (isTrue ? after : otherwise.at);
+    this.emit((run) => chain(condition.test(run), choose), 'expression', end);
+  }
+
+  // ---- statements -----------------------------------------------------------------------------------------------------
+
+  compile(node: ast.BodyStatement): void {
+    switch (node.kind) {
+      case 'block':
+        this.#block(node);
+        break;
+      case 'if':
+        this.#branches(node.branches, node.otherwise, (when) => when);
+        break;
+      case 'case-statement':
+        this.#case(node);
+        break;
+      case 'loop':
+      case 'while':
+      case 'repeat':
+        this.#loop(node);
+        break;
+      case 'leave':
+      case 'iterate':
+        this.#leave(node);
+        break;
+      case 'return':
+        this.#return(node);
+        break;
+      case 'open':
+      case 'close':
+      case 'fetch':
+        this.#cursor(node);
+        break;
+      case 'sql':
+        compileSql(this, node.statement);
+    }
+  }
+
+  #compileAll(statements: readonly ast.BodyStatement[]): void {
+    for (const statement of statements) this.compile(statement);
+  }
+
+  #block(node: ast.Block): void {
+    const names = this.#names;
+    const outer = this.#handlers;
+    const end: Target = { at: 0 };
+    this.#names = new NameScope(names);
+    const declared: Handler[] = [];
+    const inner: HandlerScope = { handlers: declared, outer };
+    if (node.label !== undefined) this.#enterLabel(node.label, undefined, end);
+    let stage: 'variables' | 'cursors' | 'handlers' = 'variables';
+    for (const declaration of node.declarations) {
+      if (declaration.kind === 'handler') {
+        stage = 'handlers';
+        declared.push(this.#handler(declaration, declared, end));
+      } else if (declaration.kind === 'cursor') {
+        if (stage === 'handlers') throw sqlErrors.spCursorAfterHandler();
+        stage = 'cursors';
+        this.#declareCursor(declaration);
+      } else {
+        if (stage !== 'variables') throw sqlErrors.spVarcondAfterCurshndlr();
+        if (declaration.kind === 'variables') this.#declareVariables(declaration);
+        else this.#declareCondition(declaration);
+      }
+    }
+    if (declared.length > 0) this.#handlers = inner;
+    this.#compileAll(node.statements);
+    this.#handlers = outer;
+    this.#names = names;
+    if (node.label !== undefined) this.#labels = this.#labels.slice(0, -1);
+    this.#place(end);
+  }
+
+  #branches(
+    branches: readonly ast.BodyBranch[],
+    otherwise: readonly ast.BodyStatement[] | undefined,
+    conditionOf: (when: ast.Expression) => ast.Expression,
+    end: Target = { at: 0 },
+  ): void {
+    for (const { when, statements } of branches) {
+      const next: Target = { at: 0 };
+      this.#unless(conditionOf(when), next, end);
+      this.#compileAll(statements);
+      this.#jump(end);
+      this.#place(next);
+    }
+    if (otherwise !== undefined) this.#compileAll(otherwise);
+    this.#place(end);
+  }
+
+  #case(node: ast.CaseStatement): void {
+    const end: Target = { at: 0 };
+    const names = this.#names;
+    this.#names = new NameScope(names);
+    const { operand } = node;
+    let conditionOf = (when: ast.Expression): ast.Expression => when;
+    if (operand !== undefined) {
+      // A hidden variable, whose name cannot occur in the source.
+      const name = ` case ${this.#variables.length}`;
+      const value = this.declare(name, fieldTypes.null(), true);
+      const expression = new BodyExpression(operand, this.source, this.names);
+      const after = this.nextStep;
+      const keep = (run: Activation): ValueOrPromise<number> =>
+        chain(expression.evaluate(run), (found) => {
+          run.values[value.slot] = found.value;
+          run.types[value.slot] = found.type;
+          return after;
+        });
+      this.emit(keep, 'expression', end);
+      const { start, end: last } = operand;
+      const left: ast.ColumnReference = {
+        kind: 'column',
+        schema: undefined,
+        table: undefined,
+        name: { name, quoted: true },
+        start,
+        end: last,
+      };
+      conditionOf = (right) => ({ kind: 'binary', operator: '=', left, right, start: right.start, end: right.end });
+    }
+    for (const { when, statements } of node.branches) {
+      const next: Target = { at: 0 };
+      this.#unless(conditionOf(when), next, end);
+      this.#compileAll(statements);
+      this.#jump(end);
+      this.#place(next);
+    }
+    if (node.otherwise !== undefined) this.#compileAll(node.otherwise);
+    else {
+      const fail = (): never => {
+        throw sqlErrors.spCaseNotFound();
+      };
+      this.emit(fail, 'expression', end);
+    }
+    this.#names = names;
+    this.#place(end);
+  }
+
+  #loop(node: ast.LoopStatement): void {
+    const start: Target = { at: this.#steps.length };
+    const end: Target = { at: 0 };
+    if (node.label !== undefined) this.#enterLabel(node.label, start, end);
+    if (node.kind === 'while' && node.condition !== undefined) this.#unless(node.condition, end, end);
+    this.#compileAll(node.statements);
+    if (node.kind === 'repeat' && node.condition !== undefined) this.#unless(node.condition, start, end);
+    else this.#jump(start);
+    if (node.label !== undefined) this.#labels = this.#labels.slice(0, -1);
+    this.#place(end);
+  }
+
+  // ---- labels ---------------------------------------------------------------------------------------------------------
+
+  /** Throws 1309. */
+  #enterLabel({ name }: ast.Identifier, start: Target | undefined, end: Target): void {
+    if (this.#findLabel(name) !== undefined) throw sqlErrors.spLabelRedefine(name);
+    this.#labels = [...this.#labels, { name, start, end }];
+  }
+
+  #findLabel(name: string): Label | undefined {
+    return this.#labels.find((label) => label.name.toLowerCase() === name.toLowerCase());
+  }
+
+  /** Throws 1308. */
+  #leave({ kind, label: { name } }: ast.JumpStatement): void {
+    const label = this.#findLabel(name);
+    const target = kind === 'leave' ? label?.end : label?.start;
+    if (target === undefined) throw sqlErrors.spLilabelMismatch(kind.toUpperCase(), name);
+    this.#jump(target);
+  }
+
+  /** Throws 1313. */
+  #return({ value }: ast.ReturnStatement): void {
+    const { returns } = this.context;
+    if (returns === undefined) throw sqlErrors.spBadReturn();
+    this.hasReturn = true;
+    const expression = new BodyExpression(value, this.source, this.names, true);
+    const assign = assignerTo(returns);
+    const step: Step = (run) =>
+      chain(expression.evaluate(run), ({ type, value: given }) => {
+        run.result = assign(type)(run.host.evaluation, given, 1);
+        return Number.POSITIVE_INFINITY;
+      });
+    this.emit(step, 'expression');
+  }
+
+  // ---- declarations ---------------------------------------------------------------------------------------------------
+
+  #declareVariables({ names, type, value }: ast.Declaration & { readonly kind: 'variables' }): void {
+    // The DEFAULT expression is compiled first, so that it cannot see the variables being declared.
+    const expression = value === undefined ? undefined : new BodyExpression(value, this.source, this.names, true);
+    for (const { name } of names) {
+      const variable = this.declare(name, this.context.typeOf(name, type));
+      this.setVariable(variable, expression);
+    }
+  }
+
+  /** Emits an assignment. Without an expression, the variable is set to NULL. */
+  setVariable(variable: Variable, expression: BodyExpression | undefined): void {
+    const { slot } = variable;
+    const after = this.nextStep;
+    if (expression === undefined) {
+      const clear: Step = (run) => {
+        run.values[slot] = null;
+        return after;
+      };
+      this.emit(clear, 'silent');
+      return;
+    }
+    let known: BoundExpression | undefined;
+    let assign: ColumnAssigner | undefined;
+    const assignerOf = assignerTo(variable);
+    const step: Step = (run) => {
+      const bound = expression.bound(run);
+      const { evaluation } = run.host;
+      if (bound === undefined) {
+        return expression.query(run).then(({ type, value }) => {
+          run.values[slot] = assignerOf(type)(evaluation, value, 1);
+          return after;
+        });
+      }
+      if (bound !== known || assign === undefined) {
+        known = bound;
+        assign = assignerOf(bound.type);
+      }
+      run.values[slot] = assign(evaluation, expression.valueOf(bound, run), 1);
+      return after;
+    };
+    this.emit(step, 'expression');
+  }
+
+  /** Throws 1332. */
+  #declareCondition({ name, value }: ast.Declaration & { readonly kind: 'condition' }): void {
+    const { conditions } = this.#names;
+    if (conditions.has(name.name.toLowerCase())) throw sqlErrors.spDupCond(name.name);
+    conditions.set(name.name.toLowerCase(), value);
+  }
+
+  /** The body of a handler sees the variables of its block, but neither its handlers nor the labels around it. */
+  #handler(node: ast.Declaration & { readonly kind: 'handler' }, declared: readonly Handler[], exit: Target): Handler {
+    const conditions = node.conditions.map(
+      (condition): HandledCondition =>
+        condition.kind === 'named' ? this.#names.condition(condition.name.name) : condition,
+    );
+    const known = declared.flatMap((handler) => handler.conditions);
+    conditions.forEach((condition, i) => {
+      if ([...known, ...conditions.slice(0, i)].some((other) => isSameCondition(other, condition))) {
+        throw sqlErrors.spDupHandler();
+      }
+    });
+    const after: Target = { at: 0 };
+    this.#jump(after);
+    const handler: Handler = { action: node.action, conditions, start: this.#steps.length, exit };
+    const labels = this.#labels;
+    this.#labels = [];
+    this.compile(node.body);
+    this.#labels = labels;
+    this.emit((run) => run.leaveHandler(), 'silent');
+    this.#place(after);
+    return handler;
+  }
+
+  // ---- cursors --------------------------------------------------------------------------------------------------------
+
+  /** Throws 1333. */
+  #declareCursor({ name: { name }, query }: ast.Declaration & { readonly kind: 'cursor' }): void {
+    const { cursors } = this.#names;
+    if (cursors.has(name.toLowerCase())) throw sqlErrors.spDupCurs(name);
+    const slot = this.#cursors++;
+    cursors.set(name.toLowerCase(), slot);
+    const { tree, variables } = withPlaceholders(query, this.names);
+    const statement: BodySql = { statement: tree, source: this.source, parameterCount: variables.length };
+    this.#cursorQueries[slot] = { statement, variables };
+    // When a block is entered again, cursors left open from the previous pass are closed.
+    const after = this.nextStep;
+    const close: Step = (run) => {
+      const open = run.cursors[slot];
+      run.cursors[slot] = undefined;
+      return chain(open?.close(), () => after);
+    };
+    this.emit(close, 'silent');
+  }
+
+  #cursor(node: ast.OpenCursor | ast.CloseCursor | ast.FetchCursor): void {
+    const slot = this.#names.cursor(node.cursor.name);
+    const after = this.nextStep;
+    if (node.kind === 'fetch') this.#fetch(slot, node.targets, after);
+    else if (node.kind === 'close') {
+      const close: Step = (run) => {
+        const cursor = openCursor(run, slot);
+        run.cursors[slot] = undefined;
+        return chain(cursor.close(), () => after);
+      };
+      this.emit(close, 'expression');
+    } else {
+      const { statement, variables } = this.#cursorQueries[slot] as CursorQuery;
+      const open: Step = (run) => {
+        if (run.cursors[slot] !== undefined) throw sqlErrors.spCursorAlreadyOpen();
+        return run.host.hold(statement, run.valuesOf(variables)).then((rows) => {
+          run.cursors[slot] = new Cursor(rows);
+          return after;
+        });
+      };
+      this.emit(open, 'expression');
+    }
+  }
+
+  #fetch(slot: number, targets: readonly ast.Identifier[], after: number): void {
+    const variables = targets.map((target) => this.targetVariable(target));
+    const assigners = variables.map(assignerTo);
+    const fetch: Step = (run) => {
+      const cursor = openCursor(run, slot);
+      if (cursor.types.length !== variables.length) throw sqlErrors.spWrongNoOfFetchArgs();
+      return chain(cursor.next(), (row) => {
+        if (row === undefined) throw sqlErrors.spFetchNoData();
+        variables.forEach((variable, i) => {
+          const assign = (assigners[i] as (type: FieldType) => ColumnAssigner)(cursor.types[i] as FieldType);
+          run.values[variable.slot] = assign(run.host.evaluation, row[i] ?? null, 1);
+        });
+        return after;
+      });
+    };
+    this.emit(fetch, 'expression');
+  }
+
+  /** Throws 1327. */
+  targetVariable({ name }: ast.Identifier): Variable {
+    const variable = this.#names.variable(name);
+    if (variable === undefined) throw sqlErrors.spUndeclaredVar(name);
+    return variable;
+  }
+}
+
+/** Throws 1326. */
+function openCursor(run: Activation, slot: number): Cursor {
+  const cursor = run.cursors[slot];
+  if (cursor === undefined) throw sqlErrors.spCursorNotOpen();
+  return cursor;
+}
+
+function isSameCondition(left: HandledCondition, right: HandledCondition): boolean {
+  if (left.kind === 'errno' && right.kind === 'errno') return left.errno === right.errno;
+  if (left.kind === 'sqlstate' && right.kind === 'sqlstate') return left.sqlState === right.sqlState;
+  return left.kind === right.kind && left.kind !== 'errno' && left.kind !== 'sqlstate';
+}

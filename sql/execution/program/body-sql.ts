@@ -1,0 +1,249 @@
+/**
+ * Compiles the SQL statements in a stored program, which may reference its variables. SET, DO, CALL, SELECT … INTO and
+ * the diagnostics statements get special handling.
+ */
+
+import { chain, type ValueOrPromise } from '../../../base/index.ts';
+import { type ColumnAssigner, type FieldType, sqlErrors, type TypedValue } from '../../../engine/index.ts';
+import type * as ast from '../../../parser/index.ts';
+import type { Activation, Step } from './activation.ts';
+import { assignerTo } from './assigner.ts';
+import type { BodyCompiler } from './body-compiler.ts';
+import { BodyExpression } from './body-expression.ts';
+import { checkAllowed, checkLimits } from './body-rules.ts';
+import { compileDiagnostics, compileSignal } from './diagnostics-statements.ts';
+import type { BodySql, CallArgument } from './program-host.ts';
+import { type Variable, variableOf, withPlaceholders } from './variable-names.ts';
+
+export function compileSql(compiler: BodyCompiler, statement: ast.Statement): void {
+  checkAllowed(compiler.context.type, statement);
+  checkLimits(compiler.names, statement);
+  switch (statement.kind) {
+    case 'set':
+      for (const assignment of statement.assignments) compileAssignment(compiler, assignment);
+      break;
+    case 'do':
+      for (const node of statement.expressions) compileDo(compiler, node);
+      break;
+    case 'call':
+      compileCall(compiler, statement);
+      break;
+    case 'signal':
+    case 'resignal':
+      compileSignal(compiler, statement);
+      break;
+    case 'get-diagnostics':
+      compileDiagnostics(compiler, statement);
+      break;
+    case 'query':
+      if (statement.into?.kind === 'variables') compileInto(compiler, statement, statement.into.targets);
+      else compileOther(compiler, statement);
+      break;
+    default:
+      compileOther(compiler, statement);
+  }
+}
+
+function expressionOf(compiler: BodyCompiler, node: ast.Expression): BodyExpression {
+  return new BodyExpression(node, compiler.source, compiler.names);
+}
+
+/** Returns an expression with strict conversion, for a value that is assigned to a variable. */
+function strictly(compiler: BodyCompiler, node: ast.Expression): BodyExpression {
+  return new BodyExpression(node, compiler.source, compiler.names, true);
+}
+
+/** SHOW WARNINGS and SHOW ERRORS report on the previous statement, so they must not clear the diagnostics. */
+function keepsDiagnostics(statement: ast.Statement): boolean {
+  return statement.kind === 'show' && /^(warning|error)/.test(statement.what.kind);
+}
+
+function compileOther(compiler: BodyCompiler, node: ast.Statement): void {
+  const { tree, variables } = withPlaceholders(node, compiler.names);
+  const statement: BodySql = { statement: tree, source: compiler.source, parameterCount: variables.length };
+  const after = compiler.nextStep;
+  const step: Step = (run) => chain(run.host.run(statement, run.valuesOf(variables)), () => after);
+  compiler.emit(step, keepsDiagnostics(node) ? 'silent' : 'statement');
+}
+
+/* ------------------------------------------------------------------ SET and DO */
+
+function compileAssignment(compiler: BodyCompiler, assignment: ast.SetAssignment): void {
+  switch (assignment.kind) {
+    case 'user-variable': {
+      const { name } = assignment;
+      give(compiler, assignment.value, (run, value) => {
+        run.host.setUserVariable(name, value);
+        run.host.rowCount = 0;
+      });
+      return;
+    }
+    case 'row-variable':
+      compileRowAssignment(compiler, assignment);
+      return;
+    case 'system-variable':
+      compileNamed(compiler, assignment);
+      return;
+    default: {
+      const after = compiler.nextStep;
+      compiler.emit((run) => chain(run.host.assign(assignment, undefined), () => after), 'statement');
+    }
+  }
+}
+
+/** Compiles an assignment to a program variable or, if there is none of that name, to a system variable. */
+function compileNamed(
+  compiler: BodyCompiler,
+  assignment: ast.SetAssignment & { readonly kind: 'system-variable' },
+): void {
+  const { scope, name, value } = assignment;
+  const variable = scope === undefined ? compiler.names.scope.variable(name) : undefined;
+  if (variable !== undefined) {
+    if (value === 'default') throw sqlErrors.parseError('DEFAULT', 1);
+    compiler.setVariable(variable, strictly(compiler, named(compiler, value)));
+    return;
+  }
+  compiler.context.checkVariable?.(name);
+  if (value === 'default') {
+    const after = compiler.nextStep;
+    compiler.emit((run) => chain(run.host.assign(assignment, undefined), () => after), 'statement');
+    return;
+  }
+  const word = named(compiler, value);
+  const isVariable = word.kind === 'column' && variableOf(compiler.names, word) !== undefined;
+  give(compiler, isVariable ? word : value, (run, given) => run.host.assign(assignment, given));
+}
+
+/**
+ * The parser reads a bare word after `=` as a string, which is right only for system variables. This converts it back
+ * to a name.
+ */
+function named({ source }: BodyCompiler, value: ast.Expression): ast.Expression {
+  if (value.kind !== 'string' || value.charset !== undefined || value.national) return value;
+  const first = source[value.start];
+  const isQuoted = first === 0x27 || (first === 0x22 && source[value.end - 1] === 0x22);
+  if (isQuoted) return value;
+  const { start, end } = value;
+  return {
+    kind: 'column',
+    schema: undefined,
+    table: undefined,
+    name: { name: value.value, quoted: false },
+    start,
+    end,
+  };
+}
+
+/** Throws 1362 and 1363. */
+function compileRowAssignment(
+  compiler: BodyCompiler,
+  { row, column, value }: ast.SetAssignment & { readonly kind: 'row-variable' },
+): void {
+  const { rows } = compiler.context;
+  const word = row.name.toUpperCase() === 'OLD' ? 'OLD' : 'NEW';
+  if (rows === undefined) throw sqlErrors.unknownSystemVariable(column.name);
+  if (word === 'OLD') throw sqlErrors.trgCantChangeRow('OLD', '');
+  const variable = rows.assigned(column);
+  if (rows.time === 'AFTER') throw sqlErrors.trgCantChangeRow('NEW', 'after ');
+  compiler.setVariable(variable, strictly(compiler, value));
+}
+
+function give(
+  compiler: BodyCompiler,
+  node: ast.Expression,
+  take: (run: Activation, value: TypedValue) => ValueOrPromise<void>,
+): void {
+  const expression = expressionOf(compiler, node);
+  const after = compiler.nextStep;
+  const step: Step = (run) => chain(expression.evaluate(run), (value) => chain(take(run, value), () => after));
+  compiler.emit(step, 'expression');
+}
+
+function compileDo(compiler: BodyCompiler, node: ast.Expression): void {
+  give(compiler, node, () => undefined);
+}
+
+/* ------------------------------------------------------------------ SELECT … INTO */
+
+interface IntoTarget {
+  readonly variable: Variable | undefined;
+  readonly assign: ((from: FieldType) => ColumnAssigner) | undefined;
+  readonly userVariable: string;
+}
+
+function compileInto(
+  compiler: BodyCompiler,
+  query: ast.QueryExpression,
+  into: readonly (ast.UserVariable | ast.LocalVariable)[],
+): void {
+  const targets = into.map((target): IntoTarget => {
+    if (target.kind === 'user-variable') {
+      return { variable: undefined, assign: undefined, userVariable: target.name };
+    }
+    const variable = compiler.targetVariable(target.name);
+    return { variable, assign: assignerTo(variable), userVariable: '' };
+  });
+  const { tree, variables } = withPlaceholders({ ...query, into: undefined }, compiler.names);
+  const isStrict = targets.some(({ variable }) => variable !== undefined);
+  const { source } = compiler;
+  const statement: BodySql = { statement: tree, source, parameterCount: variables.length, isStrict };
+  const after = compiler.nextStep;
+  const step: Step = async (run) => {
+    const { host } = run;
+    const { columns, rows } = await host.query(statement, run.valuesOf(variables), 1);
+    if (columns.length !== targets.length) throw sqlErrors.wrongNumberOfColumnsInSelect();
+    const [row] = rows;
+    host.rowCount = rows.length;
+    if (row === undefined) {
+      const { errno, sqlState, message } = sqlErrors.spFetchNoData();
+      host.warn({ level: 'Warning', errno, sqlState, message });
+      return after;
+    }
+    targets.forEach(({ variable, assign, userVariable }, i) => {
+      const type = columns[i]?.type as FieldType;
+      const value = row[i] ?? null;
+      if (variable === undefined || assign === undefined) host.setUserVariable(userVariable, { value, type });
+      else run.values[variable.slot] = assign(type)(host.evaluation, value, 1);
+    });
+    return after;
+  };
+  compiler.emit(step, 'statement');
+}
+
+/* ------------------------------------------------------------------ CALL */
+
+function compileCall(compiler: BodyCompiler, { procedure, args }: ast.CallStatement): void {
+  const given = args.map((node) => {
+    const expression = expressionOf(compiler, node);
+    const variable = node.kind === 'column' ? variableOf(compiler.names, node) : undefined;
+    const mayStore = variable !== undefined && compiler.mayAssign(variable);
+    const assign = variable === undefined ? undefined : assignerTo(variable);
+    const { rows } = compiler.context;
+    const storeNeeds =
+      variable !== undefined && rows?.rowOf(variable) !== undefined ? rows.needsOn(variable, 'UPDATE') : [];
+    return (run: Activation): CallArgument => {
+      const value = (): ValueOrPromise<TypedValue> => expression.evaluate(run);
+      if (mayStore && variable !== undefined && assign !== undefined) {
+        const store = ({ type, value: back }: TypedValue): void => {
+          run.host.checkPrivileges(storeNeeds);
+          run.values[variable.slot] = assign(type)(run.host.evaluation, back, 1);
+        };
+        return { value, store };
+      }
+      if (node.kind === 'user-variable') {
+        return { value, store: (back) => run.host.setUserVariable(node.name, back) };
+      }
+      return { value };
+    };
+  });
+  const after = compiler.nextStep;
+  const step: Step = (run) =>
+    chain(
+      run.host.call(
+        procedure,
+        given.map((argument) => argument(run)),
+      ),
+      () => after,
+    );
+  compiler.emit(step, 'statement');
+}

@@ -1,0 +1,173 @@
+/** SIGNAL, RESIGNAL and GET DIAGNOSTICS. */
+
+import { chain, type ValueOrPromise } from '../../../base/index.ts';
+import { Decimal, fieldTypes, type SqlWarning, sqlErrors, type TypedValue } from '../../../engine/index.ts';
+import type * as ast from '../../../parser/index.ts';
+import type { Diagnostics } from '../../statement/diagnostics.ts';
+import type { Activation, Step } from './activation.ts';
+import { assignerTo } from './assigner.ts';
+import type { BodyCompiler } from './body-compiler.ts';
+import { BodyExpression } from './body-expression.ts';
+import {
+  type Condition,
+  conditionOf,
+  conditionOfWarning,
+  type HandledCondition,
+  SignalledError,
+} from './conditions.ts';
+
+/* ------------------------------------------------------------------ SIGNAL */
+
+/** The maximum length of MESSAGE_TEXT, and of the other items. */
+const MAX_MESSAGE = 128;
+const MAX_ITEM = 64;
+
+/** Returns the default error number and message for a SQLSTATE. */
+function unhandled(sqlState: string): Omit<Condition, 'level' | 'sqlState'> {
+  if (sqlState.startsWith('01')) return { errno: 1642, message: 'Unhandled user-defined warning condition' };
+  return conditionOf(sqlState.startsWith('02') ? sqlErrors.signalNotFound() : sqlErrors.signalException());
+}
+
+/** Throws 1407, 1641 and 1646. */
+export function compileSignal(compiler: BodyCompiler, node: ast.SignalStatement): void {
+  const sqlState = stateOf(compiler, node);
+  const items = node.items.map(({ name, value }) => ({
+    name,
+    value: new BodyExpression(value, compiler.source, compiler.names),
+  }));
+  items.forEach(({ name }, i) => {
+    if (items.slice(0, i).some((other) => other.name === name)) throw sqlErrors.dupSignalSet(name.toUpperCase());
+  });
+  const after = compiler.nextStep;
+  const step: Step = async (run) => {
+    const active = run.handlers.at(-1)?.condition ?? run.host.handled;
+    if (node.kind === 'resignal' && active === undefined) throw sqlErrors.resignalWithoutActiveHandler();
+    const from = sqlState === undefined ? active : { ...unhandled(sqlState), sqlState };
+    if (from === undefined) throw sqlErrors.resignalWithoutActiveHandler();
+    const said: Record<string, string> = { ...from.items };
+    let { message, errno } = from;
+    for (const { name, value } of items) {
+      const given = await value.evaluate(run);
+      if (name === 'mysql_errno') errno = errnoOf(given);
+      else if (name === 'message_text') message = itemOf(run, name, given, MAX_MESSAGE);
+      else said[name] = itemOf(run, name, given, MAX_ITEM);
+    }
+    const condition = { errno, sqlState: from.sqlState, message, items: said };
+    // RESIGNAL keeps the condition's level unless it sets a new SQLSTATE.
+    const isWarning = sqlState === undefined ? active?.level !== 'Error' : sqlState.startsWith('01');
+    if (!isWarning) throw new SignalledError(condition);
+    run.host.warn({ level: 'Warning', ...condition });
+    return after;
+  };
+  compiler.emit(step, node.kind === 'signal' ? 'expression' : 'silent');
+}
+
+function stateOf(compiler: BodyCompiler, { sqlState, condition }: ast.SignalStatement): string | undefined {
+  if (sqlState !== undefined) {
+    if (!/^[0-9A-Z]{5}$/.test(sqlState) || sqlState.startsWith('00')) throw sqlErrors.spBadSqlstate(sqlState);
+    return sqlState;
+  }
+  if (condition === undefined) return undefined;
+  const named: HandledCondition = compiler.names.scope.condition(condition.name);
+  if (named.kind !== 'sqlstate') throw sqlErrors.signalBadConditionType();
+  return named.sqlState;
+}
+
+/** Throws 1231. */
+function textOf(name: string, { value }: TypedValue): string {
+  if (value === null) throw sqlErrors.wrongValueForVariable(name.toUpperCase(), 'NULL');
+  return value instanceof Uint8Array ? Buffer.from(value).toString('utf8') : String(value);
+}
+
+/** A value that is too long throws 1648 in strict mode, and is otherwise truncated with a warning. */
+function itemOf({ host: { evaluation } }: Activation, name: string, given: TypedValue, limit: number): string {
+  const text = textOf(name, given);
+  if (text.length <= limit) return text;
+  const tooLong = sqlErrors.condItemTooLong(name.toUpperCase());
+  if (evaluation.sqlMode.strict) throw tooLong;
+  evaluation.warnError(tooLong);
+  return text.slice(0, limit);
+}
+
+function errnoOf(given: TypedValue): number {
+  const { value } = given;
+  const text = textOf('mysql_errno', given);
+  // A hexadecimal literal such as x'12' is read as a number.
+  const errno = value instanceof Uint8Array ? Number(`0x${Buffer.from(value).toString('hex')}`) : Number(text);
+  if (!(errno >= 1 && errno <= 65_535)) throw sqlErrors.wrongValueForVariable('MYSQL_ERRNO', text);
+  return Math.round(errno);
+}
+
+/* ------------------------------------------------------------------ GET DIAGNOSTICS */
+
+const TEXT = fieldTypes.varchar(512);
+const NUMBER = fieldTypes.bigint();
+
+function conditionItem(name: string, condition: Condition): TypedValue {
+  const { items = {}, sqlState, errno, message } = condition;
+  switch (name) {
+    case 'returned_sqlstate':
+      return { type: TEXT, value: sqlState };
+    case 'mysql_errno':
+      return { type: NUMBER, value: errno };
+    case 'message_text':
+      return { type: TEXT, value: message };
+    case 'class_origin':
+    case 'subclass_origin':
+      return { type: TEXT, value: items[name] ?? originOf(sqlState, name === 'class_origin') };
+    default:
+      return { type: TEXT, value: items[name] ?? '' };
+  }
+}
+
+/** Returns whether a SQLSTATE is defined by the SQL standard or by MySQL. */
+function originOf(sqlState: string, isClass: boolean): string {
+  const isStandard = /^[0-4A-H]/.test(sqlState) && (isClass || /^..[0-4A-H]/.test(sqlState));
+  return isStandard ? 'ISO 9075' : 'MySQL';
+}
+
+export function compileDiagnostics(compiler: BodyCompiler, node: ast.GetDiagnostics): void {
+  const number =
+    node.condition === undefined ? undefined : new BodyExpression(node.condition, compiler.source, compiler.names);
+  const items = node.items.map(({ target, name }) => {
+    if ('kind' in target) {
+      return { name, take: (run: Activation, value: TypedValue) => run.host.setUserVariable(target.name, value) };
+    }
+    const variable = compiler.targetVariable(target);
+    const assign = assignerTo(variable);
+    const take = (run: Activation, { type, value }: TypedValue): void => {
+      run.values[variable.slot] = assign(type)(run.host.evaluation, value, 1);
+    };
+    return { name, take };
+  });
+  const after = compiler.nextStep;
+  const step: Step = (run) => {
+    const active = run.handlers.at(-1);
+    if (node.area === 'stacked' && active === undefined) throw sqlErrors.getStackedDaWithoutActiveHandler();
+    const area = node.area === 'stacked' && active !== undefined ? active.stacked : run.host.diagnostics;
+    const rowCount = node.area === 'stacked' && active !== undefined ? active.rowCount : run.host.rowCount;
+    if (number === undefined) {
+      for (const { name, take } of items) {
+        take(run, { type: NUMBER, value: name === 'number' ? area.warningCount : rowCount });
+      }
+      return after;
+    }
+    return chain(number.evaluate(run), (given): ValueOrPromise<number> => {
+      const condition = conditionAt(area, given);
+      if (condition === undefined) {
+        const { errno, sqlState, message } = sqlErrors.daInvalidConditionNumber();
+        run.host.warn({ level: 'Error', errno, sqlState, message });
+        return after;
+      }
+      for (const { name, take } of items) take(run, conditionItem(name, condition));
+      return after;
+    });
+  };
+  compiler.emit(step, 'silent');
+}
+
+function conditionAt({ warnings }: Diagnostics, { value }: TypedValue): Condition | undefined {
+  const number = value instanceof Decimal ? Number(value.toString()) : Number(value ?? 0);
+  const warning: SqlWarning | undefined = warnings[Math.trunc(number) - 1];
+  return warning === undefined ? undefined : conditionOfWarning(warning);
+}

@@ -1,0 +1,125 @@
+/**
+ * Binds aggregate function calls. Each distinct call in a query block is bound once and then referenced through its
+ * output column.
+ */
+
+import {
+  type AggregateDescriptor,
+  type Expression,
+  printExpression,
+  resolveAggregate,
+  sqlErrors,
+} from '../../../engine/index.ts';
+import type * as ast from '../../../parser/index.ts';
+import { columnUids, isVolatile } from '../plan/expressions.ts';
+import type { AggregateCall, SortItem } from '../plan/logical-plan.ts';
+import { columnReferences, hasAggregate } from './ast-walk.ts';
+import type { ExpressionBinder } from './bind-expression.ts';
+import type { Block } from './block.ts';
+
+export function bindAggregate(binder: ExpressionBinder, node: ast.AggregateFunction): Expression {
+  const { aggregates } = binder;
+  const outside = bindOutside(binder, node);
+  if (outside !== undefined) return outside;
+  if (aggregates === undefined) throw sqlErrors.invalidGroupFuncUse();
+  const inner = binder.with({
+    aggregates: undefined,
+    isInAggregate: true,
+    windows: undefined,
+    applies: aggregates.applies,
+    aliases: binder.clause === 'having clause' || binder.clause === 'order clause' ? 'of rows' : 'none',
+    having: undefined,
+  });
+  const args = inner.bindAll(node.args);
+  const orderBy = node.orderBy.map((item) => argumentAt(binder, args, item) ?? bindSortItem(inner, item));
+  const { distinct, separator } = node;
+  const options = { distinct, orderBy, ...(separator === undefined ? {} : { separator }) };
+  const descriptor = resolveAggregate(node.name, args, options, binder.resolveOptions);
+  const isShared = descriptor.orderBy.length === 0;
+  // Two items of the select list draw their own random values, but ORDER BY and HAVING may repeat one of them.
+  const mayReuse = isShared && !(binder.clause === 'field list' && args.some(isVolatile));
+  const isSame = (other: AggregateCall): boolean => sameFunction(other.descriptor, descriptor);
+  const existing = mayReuse ? aggregates.shared.find(descriptor.args, isSame) : undefined;
+  if (existing !== undefined) return outputOf(existing);
+  const call: AggregateCall = { uid: binder.context.nextUid(), descriptor };
+  aggregates.calls.push(call);
+  if (isShared) aggregates.shared.add(descriptor.args, call);
+  return outputOf(call);
+}
+
+/**
+ * Binds an aggregate that belongs to an enclosing query block. An aggregate that uses only outer columns belongs to the
+ * innermost block that supplies one of them or, if the clause there allows no aggregates, to the next block inwards
+ * that does. An aggregate without columns belongs to the nearest block that allows it.
+ *
+ * Returns undefined if the aggregate belongs to the current block, which is always so when its arguments contain
+ * another aggregate. Throws 1111 if it would be nested in another aggregate of the same block, or, under sql_mode ANSI,
+ * if no enclosing block allows it.
+ */
+function bindOutside(binder: ExpressionBinder, node: ast.AggregateFunction): Expression | undefined {
+  const { block: own, takesAggregates: isTakenHere } = binder;
+  if (node.args.some(hasAggregate)) return undefined;
+  const references = [...node.args, ...node.orderBy.map((item) => item.expression)].flatMap(columnReferences);
+  const home = Math.min(...references.map((reference) => levelOf(own, reference)));
+  if (home === Number.POSITIVE_INFINITY) return isTakenHere ? undefined : bindFurtherOut(own, node);
+  if (home === 0) return undefined;
+  const way: Block[] = [];
+  for (let block = own; way.length < home && block.outer !== undefined; block = block.outer) way.push(block);
+  while (way.length > 0) {
+    const clause = way.at(-1)?.enclosing;
+    if (clause?.isInAggregate === true) throw sqlErrors.invalidGroupFuncUse();
+    if (clause?.takesAggregates === true) {
+      const result = clause.bindAggregate(node);
+      for (const block of way) columnUids(result, block.correlated);
+      return result;
+    }
+    way.pop();
+  }
+  const { value: modes } = binder.context.environment.variable('session', 'sql_mode');
+  if (String(modes).split(',').includes('ANSI')) throw sqlErrors.invalidGroupFuncUse();
+  return undefined;
+}
+
+function bindFurtherOut(own: Block, node: ast.AggregateFunction): Expression | undefined {
+  const way: Block[] = [];
+  for (let block = own; block.outer !== undefined; block = block.outer) {
+    way.push(block);
+    if (block.enclosing?.takesAggregates !== true) continue;
+    const result = block.enclosing.bindAggregate(node);
+    for (const inner of way) columnUids(result, inner.correlated);
+    return result;
+  }
+  return undefined;
+}
+
+/** Returns how many query blocks outwards the column is found, or infinity if it is not found. */
+function levelOf(own: Block, reference: ast.ColumnReference): number {
+  let level = 0;
+  for (let block: Block | undefined = own; block !== undefined; block = block.outer, level++) {
+    if (block.scope.find(reference, 'field list') !== undefined) return level;
+  }
+  return Number.POSITIVE_INFINITY;
+}
+
+export function bindSortItem(binder: ExpressionBinder, item: ast.OrderItem): SortItem {
+  return { expression: binder.bind(item.expression), descending: item.descending };
+}
+
+/** Resolves an ordinal to the argument at that position, as in GROUP_CONCAT(a, b ORDER BY 2). */
+function argumentAt(binder: ExpressionBinder, args: readonly Expression[], item: ast.OrderItem): SortItem | undefined {
+  const { expression: ordinal, descending } = item;
+  if (ordinal.kind !== 'integer') return undefined;
+  if (ordinal.slot >= 0) binder.context.fixedSlots.add(ordinal.slot);
+  const expression = args[Number(ordinal.value) - 1];
+  if (expression === undefined) throw sqlErrors.badField(String(ordinal.value), 'order clause');
+  return { expression, descending };
+}
+
+function sameFunction(left: AggregateDescriptor, right: AggregateDescriptor): boolean {
+  return left.name === right.name && left.distinct === right.distinct && left.separator === right.separator;
+}
+
+function outputOf({ uid, descriptor }: AggregateCall): Expression {
+  const source = `${descriptor.name}(${descriptor.args.map((arg) => printExpression(arg, true)).join(',')})`;
+  return { kind: 'column', index: uid, type: descriptor.type, name: descriptor.name, source };
+}

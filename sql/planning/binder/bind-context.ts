@@ -1,0 +1,418 @@
+/**
+ * The binder's state for one statement: the schema, the counters for column uids and parameter slots, and the
+ * uncorrelated subqueries that are evaluated once before the main plan.
+ */
+
+import {
+  type Collation,
+  type Expression,
+  type FieldType,
+  fieldTypes,
+  findTimeZone,
+  type ResolveOptions,
+  resolveFunction,
+  type SqlMode,
+  type SqlWarning,
+  sqlErrors,
+  type TableInfo,
+  type TimeZone,
+  type TypedValue,
+  UTC,
+} from '../../../engine/index.ts';
+import type * as ast from '../../../parser/index.ts';
+import type { QueryExpression, Select } from '../../../parser/index.ts';
+import type { CoprocessorAbilities } from '../../../tikv-lite/index.ts';
+import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
+import { type PastSchema, pastReaderOf } from '../../schema/catalog/past-schema.ts';
+import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
+import type { TableEstimates } from '../../schema/statistics/table-estimates.ts';
+import { type GuardedTable, type Need, needColumn, type ViewNeed } from '../../statement/required-privileges.ts';
+import type { RuleSettings } from '../optimizer/optimizer-context.ts';
+import { Expansion } from '../plan/expansion-limit.ts';
+import type { LogicalPlan } from '../plan/logical-plan.ts';
+import { assignedVariables } from './ast-walk.ts';
+import type { Block, BoundQuery } from './block.ts';
+import type { MergedView } from './merged-view.ts';
+import type { FromScope, Relation, ScopeColumn } from './scope.ts';
+import { containsStoredCall } from './stored-calls.ts';
+
+/**
+ * Everything that a plan depends on apart from the statement. A plan is not cached if it used a value from `variable`
+ * or `userVariable` that is not part of the plan cache key.
+ */
+export interface PlanEnvironment {
+  readonly catalog: CatalogSnapshot;
+  readonly currentDatabase: string | null;
+  readonly sqlMode: SqlMode;
+  readonly collationConnection: Collation;
+  /** See `PlanSettings`. */
+  readonly prepared?: Pick<ResolveOptions, 'timeLocale' | 'divPrecisionIncrement'> | undefined;
+  /** Returns a system variable. Used for variables that affect types, and to infer the type of `@@x`. */
+  variable(scope: 'session' | 'global' | undefined, name: string): TypedValue;
+  userVariable(name: string): TypedValue;
+  /** The types of the `?` placeholders or literal slots. A type is undefined while it is unknown (during PREPARE). */
+  readonly parameterTypes: readonly (FieldType | undefined)[];
+  /**
+   * Receives the type that a placeholder should have, as inferred from its use. It may be called repeatedly for one
+   * placeholder.
+   */
+  describePlaceholder?(index: number, type: FieldType): void;
+  /** The bound expression belongs to a table, so sessions in any time zone may evaluate it. */
+  readonly isForAllSessions?: boolean;
+  /** The client counts found rows instead of changed ones (CLIENT_FOUND_ROWS). */
+  readonly countFoundRows: boolean;
+  /**
+   * The statement is a standalone query, so its tables may be read AS OF a timestamp. The session chooses the snapshot.
+   */
+  readonly mayReadPast?: boolean | undefined;
+  /** The schema of the tables that a write reads AS OF a timestamp. Its other tables are in `catalog`. */
+  readonly past?: PastSchema | undefined;
+  /** The current schema, to which grants refer. It is set if the statement reads an earlier time. */
+  readonly present?: CatalogSnapshot | undefined;
+  /** What may be pushed down to the stores. If absent, nothing is. */
+  readonly pushDown?: CoprocessorAbilities | undefined;
+  /**
+   * Returns whether the table is read from its columnar replica unless a hint says otherwise. If absent, no table is.
+   */
+  isColumnar?(table: TableInfo): boolean;
+  /** Returns whether the table has a columnar replica that a hint can select. */
+  hasColumns?(table: TableInfo): boolean;
+  /** If true, a hint cannot select the row store. */
+  readonly readsOnlyColumns?: boolean | undefined;
+  /** The privileges that the statement requires. Binding adds those for columns and views. */
+  readonly needs: Need[];
+  /** Returns the statistics of a table. */
+  figures(table: TableInfo): TableEstimates;
+  /** Collects the hints that had an effect. */
+  readonly obeyedHints?: Set<ast.Hint | ast.IndexHint> | undefined;
+  /** Receives the plan after each logical optimizer rule. */
+  trace?(rule: string, plan: LogicalPlan): void;
+}
+
+/** Returns the table's name for privilege checks, or undefined for a temporary table, which needs no privileges. */
+export function privilegeTargetOf(database: string, table: TableInfo): GuardedTable | undefined {
+  return isTemporaryTable(table) ? undefined : { database, table: table.name };
+}
+
+/** An uncorrelated subquery. It is evaluated once per execution, and its value is stored in parameter `slot`. */
+export interface InitialSubquery {
+  readonly slot: number;
+  readonly mode: 'scalar' | 'exists';
+  readonly plan: LogicalPlan;
+  /** The statement may not need the value, so an error is raised only when the parameter is read. */
+  readonly defersErrors?: boolean | undefined;
+  /**
+   * Present if the subquery is an assigned value that runs for each row instead. Maps the uid of each column that it
+   * reads to the parameter slot for its value.
+   */
+  readonly inputs?: ReadonlyMap<number, number> | undefined;
+}
+
+/** The settings under which a view was created. Without a collation, that of the current session is used. */
+export interface ViewSettings {
+  readonly currentDatabase: string;
+  readonly collationConnection?: Collation;
+}
+
+/** The recursive steps of binding, passed in so that the files of the binder form no cycle. */
+export interface BinderSteps {
+  query(context: BindContext, node: QueryExpression, block: Block): BoundQuery;
+  view(context: BindContext, view: TableInfo, database: string): BoundQuery;
+  mergedView(
+    context: BindContext,
+    view: TableInfo,
+    relation: Relation,
+    merged: Map<Relation, MergedView>,
+  ): { readonly plan: LogicalPlan; readonly scope: FromScope } | undefined;
+}
+
+type ColumnPrivilege = 'SELECT' | 'INSERT' | 'UPDATE';
+
+const MAX_SUBQUERY_DEPTH = 63;
+const MAX_VIEW_DEPTH = 32;
+
+export class BindContext {
+  #environment: PlanEnvironment;
+  readonly resolveOptions: ResolveOptions;
+  readonly initialSubqueries: InitialSubquery[] = [];
+  /** Literal slots whose values influenced the plan. The plan is valid only for those values. */
+  readonly fixedSlots = new Set<number>();
+  readonly rowIdType: FieldType = { ...fieldTypes.bigint(), nullable: false };
+  /** Warnings that are raised on every execution of the statement. */
+  readonly warnings: SqlWarning[] = [];
+  /** The slots of the literals and placeholders that were bound. */
+  readonly usedSlots = new Set<number>();
+  /** If the statement is a query, the SELECT that may have SQL_CALC_FOUND_ROWS. */
+  leadingSelect: Select | undefined;
+  /** The whole statement, if it is a query. */
+  statement: QueryExpression | undefined;
+  /** The whole statement, if it writes rows. */
+  write: object | undefined;
+  /** Whether a call of a stored function has been bound, in the statement or in one of its views. */
+  hasStoredCalls = false;
+  /** The number of enclosing expressions that may skip their operands, such as IF and OR. */
+  branchDepth = 0;
+  /** True when binding an expression of a table definition. */
+  isOfTable = false;
+  #assignedVariables: Set<string> | undefined;
+  #callsStoredFunctions: boolean | undefined;
+  readonly #steps: BinderSteps;
+  /** What the session's own account needs, as opposed to the definer of a view. */
+  readonly #sessionNeeds: Need[];
+  /** The ids of the stored tables that the statement uses, directly or through views. */
+  readonly namedTables = new Set<number>();
+  /** The statement changes rows, and so locks those that it reads. */
+  isWrite = false;
+  /** The tables that are read FOR UPDATE ('write') or only FOR SHARE ('read'), by id. */
+  readonly lockingReads = new Map<number, 'read' | 'write'>();
+  /** The aliases of the temporary tables that the statement uses, by table id. */
+  readonly temporaryTables = new Map<number, string>();
+  /** The updatable views in the FROM clause of a DML statement. Set only while that clause is being bound. */
+  mergedViews: Map<Relation, MergedView> | undefined;
+  readonly expansion = new Expansion();
+  /** The target of INSERT … VALUES while its rows are bound. Their subqueries see the rows before their own. */
+  growingTable: TableInfo | undefined;
+  #uid = 0;
+  #slot: number;
+  #depth = 0;
+  #viewDepth = 0;
+
+  constructor(environment: PlanEnvironment, steps: BinderSteps) {
+    this.#environment = environment;
+    this.#steps = steps;
+    this.#sessionNeeds = environment.needs;
+    this.#slot = environment.parameterTypes.length;
+    this.resolveOptions = {
+      collationConnection: environment.collationConnection,
+      sqlMode: environment.sqlMode,
+      divPrecisionIncrement: Number(environment.variable('session', 'div_precision_increment').value ?? 4),
+      groupConcatMaxLength: Number(environment.variable('session', 'group_concat_max_len').value ?? 1024),
+      hasFixedTimeZone: environment.isForAllSessions !== true && sessionTimeZone(environment).isFixed,
+      ...(environment.isForAllSessions !== true && environment.prepared),
+      database: environment.currentDatabase,
+    };
+  }
+
+  get ruleSettings(): RuleSettings {
+    const disabled = this.#environment.variable('session', 'shoal_disabled_optimizer_rules').value;
+    const verifies = this.#environment.variable('session', 'shoal_verify_plans').value === 1;
+    return { disabled: String(disabled ?? '').split(','), verifies };
+  }
+
+  get environment(): PlanEnvironment {
+    return this.#environment;
+  }
+
+  /**
+   * Runs `bind` in the context of a view: with the view's database, and without temporary tables. The view's literals
+   * are not parameters of the statement, and its required privileges are collected separately, to be checked against
+   * the definer or the invoker.
+   */
+  inView<T>(view: Omit<ViewNeed, 'kind' | 'needs'>, settings: ViewSettings, bind: () => T): T {
+    this.expansion.view();
+    const outer = this.#environment;
+    const needs: Need[] = [];
+    outer.needs.push({ kind: 'view', ...view, needs });
+    // A grant on today's view says nothing about what an earlier definition showed.
+    if (this.#isRedefined(view.database, view.view))
+      this.#sessionNeeds.push({ kind: 'view', ...view, definer: undefined, needs });
+    this.#environment = { ...outer, ...settings, needs, catalog: outer.catalog.stored };
+    try {
+      return bind();
+    } finally {
+      this.#environment = outer;
+    }
+  }
+
+  /** Returns whether a name in a historical read now stands for another view, or was a view only then or is one only now. */
+  #isRedefined(database: string, name: string): boolean {
+    const { catalog, present } = this.#environment;
+    if (present === undefined) return false;
+    const [then, now] = [catalog, present].map((schema) => {
+      const { view, options } = schema.table(database, name) ?? {};
+      return (
+        view &&
+        JSON.stringify([view.select, view.columns, view.definer, view.security, view.collationConnection, options])
+      );
+    });
+    return then !== now;
+  }
+
+  /** A grant on a view does not cover the table that had its name earlier, whose columns or rows the view may be there to hide. */
+  needsReplacedTable(table: GuardedTable | undefined): void {
+    if (table !== undefined && this.#isRedefined(table.database, table.table))
+      this.#sessionNeeds.push({ kind: 'database', database: table.database, privileges: ['SELECT'] });
+  }
+
+  /** Runs `bind` with the tables and views of an earlier time. */
+  inPast<T>(catalog: PastSchema, bind: () => T): T {
+    const outer = this.#environment;
+    this.#environment = { ...outer, catalog };
+    try {
+      return bind();
+    } finally {
+      this.#environment = outer;
+    }
+  }
+
+  /**
+   * Records that the statement uses a table. The privileges derived from the AST normally include it already. If the
+   * name resolved differently there, SELECT is required here, so that no table is used unchecked.
+   */
+  needsTable(guarded: GuardedTable | undefined): void {
+    if (guarded === undefined) return;
+    const { needs } = this.#environment;
+    const { database, table } = guarded;
+    if (needs.some((need) => need.kind === 'table' && need.table === table && need.database === database)) return;
+    needs.push({ kind: 'table', database, table, privileges: ['SELECT'] });
+  }
+
+  /** FOR UPDATE blocks writers, so it requires a privilege that could block them anyway. */
+  needsLock(guarded: GuardedTable | undefined): void {
+    if (guarded === undefined) return;
+    const anyOf = {
+      privileges: ['UPDATE', 'DELETE'],
+      anyOfFor: 'SELECT with locking clause',
+      orInDatabase: 'LOCK TABLES',
+    };
+    this.#environment.needs.push({ kind: 'table', ...guarded, ...anyOf });
+  }
+
+  needsDelete(guarded: GuardedTable | undefined): void {
+    if (guarded !== undefined) this.#environment.needs.push({ kind: 'table', ...guarded, privileges: ['DELETE'] });
+  }
+
+  /** Requires a privilege on a column. `isWildcard` means that the column comes from the expansion of `*`. */
+  needsColumn(column: ScopeColumn, privilege: ColumnPrivilege = 'SELECT', isWildcard = false): void {
+    const { relation, name } = column;
+    if (relation.guarded !== undefined) this.needsNamed(relation.guarded, name, privilege, isWildcard);
+  }
+
+  needsNamed(table: GuardedTable | undefined, column: string, privilege: ColumnPrivilege, isWildcard = false): void {
+    if (table !== undefined) needColumn(this.#environment.needs, privilege, table, column, isWildcard);
+  }
+
+  /**
+   * Requires SELECT on an unknown column of the first table, so that a user who may not read the whole table cannot
+   * learn which columns exist.
+   */
+  needsUnknownColumn(scope: FromScope, name: string): void {
+    const guarded = scope.relations[0]?.guarded;
+    if (guarded !== undefined) needColumn(this.#environment.needs, 'SELECT', guarded, name);
+  }
+
+  /** False if some literal of the statement is neither a parameter of the plan nor recorded as fixed. */
+  get cacheable(): boolean {
+    const { length } = this.#environment.parameterTypes;
+    for (let slot = 0; slot < length; slot++) {
+      if (!this.usedSlots.has(slot) && !this.fixedSlots.has(slot)) return false;
+    }
+    return true;
+  }
+
+  /**
+   * Whether the statement may assign user variables. If it does not, a user variable is bound as a constant, and the
+   * plan is valid for one execution only.
+   */
+  get setsVariables(): boolean {
+    return this.statement === undefined || this.#assigned().size > 0;
+  }
+
+  assignsVariable(name: string): boolean {
+    return this.#assigned().has(name.toLowerCase());
+  }
+
+  #assigned(): ReadonlySet<string> {
+    this.#assignedVariables ??= assignedVariables(this.statement ?? this.write);
+    return this.#assignedVariables;
+  }
+
+  /** Whether a query calls stored functions, which may assign user variables. */
+  get callsStoredFunctions(): boolean {
+    this.#callsStoredFunctions ??= containsStoredCall(this.statement);
+    return this.#callsStoredFunctions;
+  }
+
+  nextUid(): number {
+    return ++this.#uid;
+  }
+
+  /** Reserves the uids below `count` for use as column positions in a row. */
+  reserveUids(count: number): void {
+    this.#uid = Math.max(this.#uid, count);
+  }
+
+  /** Allocates a parameter slot after the statement's own, for a correlated column or an initial subquery. */
+  nextSlot(): number {
+    return this.#slot++;
+  }
+
+  get slotCount(): number {
+    return this.#slot;
+  }
+
+  call(name: string, args: readonly Expression[]): Expression {
+    return resolveFunction(name, args, this.resolveOptions);
+  }
+
+  bindQuery(node: QueryExpression, block: Block): BoundQuery {
+    // Views inside a subquery are never the target of a write.
+    const { mergedViews } = this;
+    this.mergedViews = undefined;
+    try {
+      return this.#steps.query(this, node, block);
+    } finally {
+      this.mergedViews = mergedViews;
+    }
+  }
+
+  bindView(view: TableInfo, database: string): BoundQuery {
+    return this.#belowView(view, database, () => this.#steps.view(this, view, database));
+  }
+
+  bindMergedView(view: TableInfo, relation: Relation): ReturnType<BinderSteps['mergedView']> {
+    const { mergedViews } = this;
+    if (mergedViews === undefined) return undefined;
+    return this.#belowView(view, relation.database, () => this.#steps.mergedView(this, view, relation, mergedViews));
+  }
+
+  #belowView<T>(view: TableInfo, database: string, bind: () => T): T {
+    if (this.#viewDepth >= MAX_VIEW_DEPTH) throw sqlErrors.viewRecursive(database, view.name);
+    this.#viewDepth++;
+    try {
+      return bind();
+    } finally {
+      this.#viewDepth--;
+    }
+  }
+
+  /** Records the use of a table. Throws 1137 if the statement uses a temporary table twice. */
+  mention(table: TableInfo, alias: string): void {
+    // Nothing can change the past, so its tables need no locks.
+    if (pastReaderOf(table) !== undefined) return;
+    if (!isTemporaryTable(table)) {
+      this.namedTables.add(table.id);
+      return;
+    }
+    const known = this.temporaryTables.get(table.id);
+    if (known !== undefined) throw sqlErrors.cantReopenTable(known);
+    this.temporaryTables.set(table.id, alias);
+  }
+
+  /** Runs `bind` one nesting level deeper. As in MySQL, the limit is 63 levels. */
+  nested<T>(bind: () => T, tooDeep: () => Error): T {
+    if (this.#depth >= MAX_SUBQUERY_DEPTH) throw tooDeep();
+    this.#depth++;
+    try {
+      return bind();
+    } finally {
+      this.#depth--;
+    }
+  }
+}
+
+export function sessionTimeZone(environment: PlanEnvironment): TimeZone {
+  const name = String(environment.variable(undefined, 'time_zone').value);
+  const isSystem = name.toUpperCase() === 'SYSTEM';
+  return findTimeZone(isSystem ? String(environment.variable(undefined, 'system_time_zone').value) : name) ?? UTC;
+}

@@ -1,0 +1,476 @@
+/**
+ * Binds AST expressions to typed engine expressions. One binder serves one clause of one query block. The clause
+ * determines which names are visible and whether aggregates and window functions are allowed.
+ *
+ * A correlated subquery becomes an Apply operator, which runs it for each outer row. An uncorrelated one becomes an
+ * "initial subquery", which runs once before the main plan.
+ */
+
+import {
+  binaryCollation,
+  coercibilityOf,
+  defaultCollation,
+  type Expression,
+  fieldTypes,
+  type ResolveOptions,
+  resolveConvertUsing,
+  resolveFunction,
+  sqlErrors,
+} from '../../../engine/index.ts';
+import type * as ast from '../../../parser/index.ts';
+import { quoteIdentifier } from '../../../parser/index.ts';
+import { textForBytes } from '../../statement/literal-collation.ts';
+import { columnOf, columnUids, coveredBy, isVolatile } from '../plan/expressions.ts';
+import type { PlanColumn } from '../plan/logical-plan.ts';
+import type { PendingApply } from '../plan/plan-builders.ts';
+import { valueStep } from '../plan/plan-builders.ts';
+import { bindAggregate } from './bind-aggregate.ts';
+import type { BindContext } from './bind-context.ts';
+import { bindSpecialForm } from './bind-functions.ts';
+import { bindIndexedExpression, withIndexedArrays } from './bind-indexed-expression.ts';
+import { bindLiteral } from './bind-literal.ts';
+import { bindComparison, bindInList } from './bind-rows.ts';
+import { bindExists, bindInSubquery, bindQuantified, bindScalarSubquery } from './bind-subquery.ts';
+import { bindWindowCall } from './bind-window.ts';
+import type { AggregateCollector, Block, EnclosingClause, WindowCollector } from './block.ts';
+import { columnDefault } from './column-default.ts';
+import { rowItems } from './compare-rows.ts';
+import { describeOperands, temporalOperands } from './parameter-types.ts';
+import { tableOfOrigin } from './result-columns.ts';
+import { type ClauseName, displayName, type ScopeColumn } from './scope.ts';
+
+export interface ExpressionBinderOptions {
+  readonly context: BindContext;
+  readonly block: Block;
+  readonly clause: ClauseName;
+  /** Collects the Apply operators for the subqueries of this clause. */
+  readonly applies: PendingApply[];
+  /** If absent, an aggregate raises error 1111. */
+  readonly aggregates?: AggregateCollector | undefined;
+  /** True while the arguments of an aggregate are being bound. */
+  readonly isInAggregate?: boolean | undefined;
+  /** If absent, a window function raises error 3593. */
+  readonly windows?: WindowCollector | undefined;
+  /**
+   * Whether select list aliases are tried before ('first') or after ('fallback') the columns of FROM. 'of rows' is like
+   * 'fallback', but allows only aliases that are computed from a single row.
+   */
+  readonly aliases?: 'first' | 'fallback' | 'of rows' | 'none' | undefined;
+  /** The only columns of FROM that are visible in HAVING. */
+  readonly having?: HavingColumns | undefined;
+  /** Resolves DEFAULT, DEFAULT(c) and VALUES(c) in statements that allow them. */
+  readonly special?: SpecialReferences | undefined;
+  /** Literals become part of the plan instead of parameters. */
+  readonly fixLiterals?: boolean | undefined;
+  /** The expression must have one value for the whole statement, as the argument of AGAINST does. */
+  readonly isConstant?: boolean | undefined;
+  /** Each expression is evaluated for a single row, so a call of LOAD_FILE() may suspend the statement. */
+  readonly callsOnce?: boolean | undefined;
+}
+
+export interface SpecialReferences {
+  defaultOf(column: ast.ColumnReference | undefined): Expression;
+  insertedValue(column: ast.ColumnReference): Expression;
+}
+
+/** The uids of the FROM columns that HAVING may reference: the grouped ones and the selected ones. */
+export interface HavingColumns {
+  readonly grouped: ReadonlySet<number>;
+  readonly selected: ReadonlySet<number>;
+}
+
+/** The clauses whose subqueries may reference select list aliases. */
+const LENDS_ALIASES: ReadonlySet<ClauseName> = new Set([
+  'field list',
+  'group statement',
+  'having clause',
+  'qualify clause',
+  'order clause',
+]);
+
+const CONDITIONS: ReadonlySet<ClauseName> = new Set([
+  'where clause',
+  'on clause',
+  'having clause',
+  'qualify clause',
+  'a table function argument',
+]);
+
+const BRANCHING_FUNCTIONS: ReadonlySet<string> = new Set(['if', 'ifnull', 'coalesce', 'elt']);
+
+function hasBranches(node: ast.Expression): boolean {
+  if (node.kind === 'call') return BRANCHING_FUNCTIONS.has(node.name);
+  return node.kind === 'case' || (node.kind === 'logical' && node.operator === 'or');
+}
+
+/** Under SET NAMES binary, converts literals and function results in the connection character set to binary strings. */
+function asBytes(expression: Expression): Expression {
+  if (expression.type.collation !== textForBytes) return expression;
+  const coercibility = coercibilityOf(expression);
+  if (coercibility === 3) return { ...expression, type: { ...expression.type, collation: defaultCollation } };
+  if (expression.kind !== 'constant') {
+    const bytes = resolveConvertUsing(expression, binaryCollation, coercibility);
+    // A function result has one byte per character.
+    return expression.kind === 'call' ? { ...bytes, type: { ...bytes.type, length: expression.type.length } } : bytes;
+  }
+  const value = expression.value === null ? null : Buffer.from(expression.value as string, 'utf8');
+  return { ...expression, value, type: { ...fieldTypes.varbinary(value?.length ?? 0), nullable: value === null } };
+}
+
+export class ExpressionBinder implements EnclosingClause {
+  readonly context: BindContext;
+  readonly block: Block;
+  readonly clause: ClauseName;
+  readonly applies: PendingApply[];
+  readonly aggregates: AggregateCollector | undefined;
+  readonly windows: WindowCollector | undefined;
+  readonly fixLiterals: boolean;
+  readonly callsOnce: boolean;
+  readonly #options: ExpressionBinderOptions;
+
+  constructor(options: ExpressionBinderOptions) {
+    this.context = options.context;
+    this.block = options.block;
+    this.clause = options.clause;
+    this.applies = options.applies;
+    this.aggregates = options.aggregates;
+    this.windows = options.windows;
+    this.fixLiterals = options.fixLiterals ?? false;
+    this.callsOnce = options.callsOnce ?? false;
+    this.#options = options;
+  }
+
+  /**
+   * Returns a binder for the same clause with different options, such as for the arguments of aggregates and window
+   * functions.
+   */
+  with(changes: Partial<ExpressionBinderOptions>): ExpressionBinder {
+    return new ExpressionBinder({ ...this.#options, ...changes });
+  }
+
+  /** Whether the expression selects rows, so that an index may need its constant parts before any row is read. */
+  get isCondition(): boolean {
+    return CONDITIONS.has(this.clause) || this.#options.isConstant === true;
+  }
+
+  /** Whether the statement may finish without evaluating the expression, although it reads rows. */
+  get mayBeSkipped(): boolean {
+    return this.#options.isConstant !== true && (!this.isCondition || this.context.branchDepth > 0);
+  }
+
+  get resolveOptions(): ResolveOptions {
+    return this.context.resolveOptions;
+  }
+
+  call(name: string, args: readonly Expression[]): Expression {
+    if (this.context.environment.describePlaceholder !== undefined) describeOperands(this.context, name, args);
+    return resolveFunction(name, temporalOperands(name, args), this.context.resolveOptions);
+  }
+
+  /** Binds a scalar expression. A row constructor raises error 1241. */
+  bind(node: ast.Expression): Expression {
+    const { indexed } = this.block.scope;
+    const branches = hasBranches(node) ? 1 : 0;
+    this.context.branchDepth += branches;
+    try {
+      const bound =
+        indexed.length === 0
+          ? this.#bindNode(node)
+          : (bindIndexedExpression(this, indexed, node, () => this.#bindNode(node)) ??
+            withIndexedArrays(this, node, this.#bindNode(node)));
+      return asBytes(this.context.expansion.expression(bound));
+    } finally {
+      this.context.branchDepth -= branches;
+    }
+  }
+
+  /**
+   * Binds a value that is assigned to a column. Under SET NAMES binary, a string literal need not be converted to bytes
+   * first.
+   */
+  bindValue(node: ast.Expression): Expression {
+    return node.kind === 'string' || node.kind === 'parameter' ? this.#bindNode(node) : this.bind(node);
+  }
+
+  #bindNode(node: ast.Expression): Expression {
+    switch (node.kind) {
+      case 'string':
+      case 'integer':
+      case 'decimal':
+      case 'float':
+      case 'bytes':
+      case 'null':
+      case 'boolean':
+      case 'temporal':
+      case 'parameter':
+        return bindLiteral(node, this.context, this.fixLiterals);
+      case 'column':
+        return this.#bindColumn(node);
+      case 'default':
+        if (this.#options.special === undefined) return this.#defaultOf(node.column);
+        return this.#options.special.defaultOf(node.column);
+      case 'inserted-value':
+        return this.insertedValue(node.column) ?? this.#outerInsertedValue(node.column);
+      case 'logical':
+        return this.#bindLogical(node);
+      case 'unary':
+        return this.#bindUnary(node);
+      case 'binary':
+        return this.#bindBinary(node);
+      case 'quantified':
+        return bindQuantified(this, node);
+      case 'in-list':
+        return this.#negate(bindInList(this, node), node.negated);
+      case 'in-subquery':
+        return this.#negate(bindInSubquery(this, node), node.negated);
+      case 'between':
+        return this.#bindBetween(node);
+      case 'row':
+        throw sqlErrors.operandColumns(1);
+      case 'exists':
+        return bindExists(this, node.query);
+      case 'subquery':
+        return bindScalarSubquery(this, node.query);
+      case 'aggregate':
+        return node.over === undefined ? bindAggregate(this, node) : bindWindowCall(this, node);
+      case 'window-function':
+        return bindWindowCall(this, node);
+      default:
+        return bindSpecialForm(this, node);
+    }
+  }
+
+  bindAll(nodes: readonly ast.Expression[]): Expression[] {
+    return nodes.map((node) => this.bind(node));
+  }
+
+  #negate(expression: Expression, negated: boolean): Expression {
+    return negated ? this.call('not', [expression]) : expression;
+  }
+
+  /** Folds the flat operand list into a balanced tree, so that long chains stay shallow. */
+  #bindLogical(node: ast.LogicalExpression): Expression {
+    const operands = this.bindAll(node.operands);
+    const fold = (from: number, to: number): Expression => {
+      if (to - from === 1) return operands[from] as Expression;
+      const middle = (from + to) >> 1;
+      return this.call(node.operator, [fold(from, middle), fold(middle, to)]);
+    };
+    return fold(0, operands.length);
+  }
+
+  #bindUnary(node: ast.UnaryExpression): Expression {
+    const { operator, operand } = node;
+    if (operator === '-' && (operand.kind === 'integer' || operand.kind === 'decimal' || operand.kind === 'float')) {
+      return bindLiteral(operand, this.context, this.fixLiterals, true);
+    }
+    const bound = this.bind(operand);
+    return this.call(operator === '-' ? 'unary -' : operator, [bound]);
+  }
+
+  #bindBinary(node: ast.BinaryExpression): Expression {
+    switch (node.operator) {
+      case '=':
+      case '<=>':
+      case '<>':
+      case '<':
+      case '<=':
+      case '>':
+      case '>=':
+        return bindComparison(this, node.operator, node.left, node.right);
+      case '||':
+        return this.call('concat', [this.bind(node.left), this.bind(node.right)]);
+      case 'sounds like':
+        return this.call('=', [
+          this.call('soundex', [this.bind(node.left)]),
+          this.call('soundex', [this.bind(node.right)]),
+        ]);
+      default:
+        return this.call(node.operator, [this.bind(node.left), this.bind(node.right)]);
+    }
+  }
+
+  #bindBetween(node: ast.BetweenExpression): Expression {
+    if (rowItems(node.operand) !== undefined) throw sqlErrors.operandColumns(1);
+    const operand = this.bind(node.operand);
+    const bound = this.call('between', [operand, this.bind(node.low), this.bind(node.high)]);
+    return this.#negate(bound, node.negated);
+  }
+
+  #bindColumn(reference: ast.ColumnReference): Expression {
+    const { having } = this.#options;
+    if (having !== undefined) return this.#bindHavingColumn(reference, having) ?? this.#bindOuterColumn(reference);
+    const aliases = this.#options.aliases ?? 'none';
+    const aliased = aliases === 'first' ? this.#aliased(reference) : undefined;
+    if (aliased !== undefined) return aliased;
+    const found = this.block.scope.find(reference, this.clause);
+    if (found !== undefined) return this.#columnOf(found);
+    const fallback = aliases === 'fallback' ? this.#aliased(reference) : undefined;
+    return (
+      fallback ?? (aliases === 'of rows' ? this.#aliasOfRows(reference) : undefined) ?? this.#bindOuterColumn(reference)
+    );
+  }
+
+  /**
+   * Resolves an alias in the arguments of an aggregate. Throws 1111 if it cannot be computed from the FROM columns
+   * alone.
+   */
+  #aliasOfRows(reference: ast.ColumnReference): Expression | undefined {
+    const aliased = this.#aliased(reference);
+    if (aliased === undefined || coveredBy(aliased, new Set(this.block.scope.columns.map(({ uid }) => uid))))
+      return aliased;
+    throw sqlErrors.invalidGroupFuncUse();
+  }
+
+  /**
+   * Binds VALUES(c) in a query. It is NULL unless the query is inside the ON DUPLICATE KEY UPDATE clause of c's table.
+   */
+  #outerInsertedValue(reference: ast.ColumnReference): Expression {
+    const { type } = this.#bindColumn(reference);
+    const crossed: Block[] = [];
+    for (let block = this.block; block.outer !== undefined; block = block.outer) {
+      if (block.scope.find(reference, this.clause) !== undefined) break;
+      crossed.push(block);
+      const value = block.enclosing?.insertedValue(reference);
+      if (value === undefined) continue;
+      for (const inner of crossed) columnUids(value, inner.correlated);
+      return value;
+    }
+    return { kind: 'constant', value: null, type: { ...type, nullable: true } };
+  }
+
+  /** Binds DEFAULT(c) in a query, where c is a table column. */
+  #defaultOf(reference: ast.ColumnReference | undefined): Expression {
+    const found = reference === undefined ? undefined : this.block.scope.find(reference, this.clause);
+    if (found !== undefined) this.context.needsColumn(found);
+    const origin = found?.origin;
+    if (reference === undefined || origin === undefined) {
+      throw sqlErrors.badField(reference === undefined ? 'DEFAULT' : displayName(reference), this.clause);
+    }
+    const table = tableOfOrigin(this.context.environment, origin);
+    const column = table?.columns.find(({ name }) => name === origin.column);
+    return columnDefault(column, reference.name.name, this.context.environment);
+  }
+
+  #aliased(reference: ast.ColumnReference): Expression | undefined {
+    return reference.table === undefined ? this.block.aliases.find(reference.name.name, this.clause) : undefined;
+  }
+
+  /**
+   * Resolves a name in HAVING. A grouped column takes precedence over an alias, and an alias over a selected column.
+   */
+  #bindHavingColumn(reference: ast.ColumnReference, { grouped, selected }: HavingColumns): Expression | undefined {
+    const aliased = this.#aliased(reference);
+    const group = this.block.scope.among(grouped).find(reference, this.clause);
+    if (group !== undefined) {
+      const column = this.#columnOf(group);
+      const { name } = reference.name;
+      if (reference.table === undefined) {
+        this.block.aliases.warnOfAnother(column, name, this.clause, this.context.warnings);
+      }
+      return column;
+    }
+    if (aliased !== undefined) return this.#beforeWindows(aliased, reference);
+    const column = this.block.scope.among(selected).find(reference, this.clause);
+    return column === undefined ? undefined : this.#columnOf(column);
+  }
+
+  #columnOf(found: ScopeColumn): Expression {
+    this.context.needsColumn(found);
+    const column: Expression = {
+      kind: 'column',
+      index: found.uid,
+      type: found.type,
+      name: found.name,
+      source: sourceOf(found),
+    };
+    if (found.origin?.isUniqueTimestamp === true) return { ...column, isUniqueTimestamp: true };
+    return found.coercibility === undefined ? column : { ...column, coercibility: found.coercibility };
+  }
+
+  #bindOuterColumn(reference: ast.ColumnReference): Expression {
+    const crossed: Block[] = [];
+    for (let block = this.block; block.outer !== undefined; block = block.outer) {
+      crossed.push(block);
+      const column = block.outer.scope.find(reference, this.clause);
+      const found = column === undefined ? block.enclosing?.findAlias(reference, this.clause) : this.#columnOf(column);
+      if (found === undefined) continue;
+      for (const inner of crossed) columnUids(found, inner.correlated);
+      return found;
+    }
+    if (crossed.length === 0 && reference.table === undefined) {
+      this.context.needsUnknownColumn(this.block.scope, reference.name.name);
+    }
+    const hasTables = this.block.outer !== undefined || this.block.scope.relations.length > 0;
+    if (reference.table !== undefined && !hasTables) throw sqlErrors.unknownTable(reference.table.name, this.clause);
+    throw sqlErrors.badField(displayName(reference), this.clause);
+  }
+
+  // ---- Used by the subqueries of this clause ----
+
+  get takesAggregates(): boolean {
+    return this.aggregates !== undefined;
+  }
+
+  insertedValue(reference: ast.ColumnReference): Expression | undefined {
+    return this.#options.special?.insertedValue(reference);
+  }
+
+  get isInAggregate(): boolean {
+    return this.#options.isInAggregate === true;
+  }
+
+  bindAggregate(node: ast.AggregateFunction): Expression {
+    return bindAggregate(this, node);
+  }
+
+  /**
+   * Resolves an alias for the clause `from` of a subquery. Throws 1247 or 3594 if its value is computed after the
+   * subquery.
+   */
+  findAlias(reference: ast.ColumnReference, from: ClauseName): Expression | undefined {
+    const found = LENDS_ALIASES.has(this.clause) ? this.#aliased(reference) : undefined;
+    if (found === undefined) {
+      if (reference.table === undefined) this.block.aliases.refuseComing(reference.name.name);
+      return undefined;
+    }
+    const uids = columnUids(found);
+    const isGrouped = this.clause === 'having clause' && from === 'having clause';
+    if (!isGrouped && this.aggregates?.calls.some((call) => uids.has(call.uid)) === true) {
+      throw sqlErrors.illegalReference(reference.name.name, 'reference to group function');
+    }
+    const value = this.#beforeWindows(found, reference);
+    if (!isVolatile(value) || this.clause === 'group statement') return value;
+    // The subquery compares all its rows with one value, even if it assigns the variable that the alias reads.
+    const step = valueStep(value, () => this.context.nextUid());
+    this.applies.push(step);
+    return { ...columnOf(step.output[0] as PlanColumn), coercibility: coercibilityOf(value) };
+  }
+
+  /** Throws 3594 if the alias refers to the result of a window function. */
+  #beforeWindows(aliased: Expression, reference: ast.ColumnReference): Expression {
+    const uids = columnUids(aliased);
+    if (this.windows?.windows.some(({ calls }) => calls.some((call) => uids.has(call.uid))) === true) {
+      throw sqlErrors.windowInvalidWindowFuncAliasUse(reference.name.name);
+    }
+    return aliased;
+  }
+}
+
+const sources = new WeakMap<ScopeColumn, string>();
+
+/**
+ * Returns the column's qualified name. It is cached, because a long condition references the same columns many times.
+ */
+function sourceOf(column: ScopeColumn): string {
+  let source = sources.get(column);
+  if (source === undefined) {
+    const parts = [column.relation.database, column.relation.alias, column.name];
+    source = parts
+      .filter((part) => part !== '')
+      .map(quoteIdentifier)
+      .join('.');
+    sources.set(column, source);
+  }
+  return source;
+}

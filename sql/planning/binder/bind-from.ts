@@ -1,0 +1,537 @@
+/**
+ * Binds the FROM clause (tables, views, derived tables, common table expressions and joins) to a plan and a name scope.
+ */
+
+import { assertNever, defined } from '../../../base/index.ts';
+import { type Expression, sqlErrors, type TableInfo } from '../../../engine/index.ts';
+import type * as ast from '../../../parser/index.ts';
+import { refuseMerged } from '../../schema/catalog/merged-tables.ts';
+import type { PastSchema } from '../../schema/catalog/past-schema.ts';
+import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
+import { missingTable } from '../../schema/catalog/virtual-schema.ts';
+import { arrayText } from '../../schema/table/array-index.ts';
+import { type CompatibilityHost, reportIgnored } from '../../statement/compatibility.ts';
+import { namedPartitions } from '../optimizer/partition-access.ts';
+import { columnOf, conjuncts } from '../plan/expressions.ts';
+import {
+  type CteDefinition,
+  type IndexHints,
+  type LogicalPlan,
+  noIndexHints,
+  type PlanColumn,
+} from '../plan/logical-plan.ts';
+import { apply, applyPending, join, oneRow, type PendingApply, project, select } from '../plan/plan-builders.ts';
+import { type BindContext, privilegeTargetOf } from './bind-context.ts';
+import { ExpressionBinder } from './bind-expression.ts';
+import { equivalentExpressions } from './bind-indexed-expression.ts';
+import { bindJsonTable } from './bind-json-table.ts';
+import {
+  type Block,
+  type BoundQuery,
+  type CteBinding,
+  findCte,
+  newBlock,
+  type OutputColumn,
+  siblingBlock,
+} from './block.ts';
+import { isMaterializedQuery } from './materialized-derived-table.ts';
+import { roundMaterialized } from './materialized-digits.ts';
+import { fullOuterJoin, outerJoin } from './outer-join.ts';
+import { originOf, valueType } from './result-columns.ts';
+import { checkLockedNames, lockSources, rowLock } from './row-locks.ts';
+import { FromScope, type IndexedExpression, type Relation, type ScopeColumn } from './scope.ts';
+
+export interface BoundFrom {
+  readonly plan: LogicalPlan;
+  readonly scope: FromScope;
+}
+
+const ROW_ID_NAME = '_tidb_rowid';
+
+/** `locking` applies to the tables that the clause names directly, not to those inside derived tables. */
+export function bindFrom(
+  context: BindContext,
+  outerBlock: Block,
+  references: readonly ast.TableReference[],
+  locking: readonly ast.LockingClause[] = [],
+): BoundFrom {
+  const block = locking.length === 0 ? outerBlock : { ...outerBlock, locking };
+  const first = references[0];
+  if (first === undefined) return { plan: oneRow, scope: FromScope.empty };
+  let bound = bindReference(context, block, first, undefined);
+  for (const reference of references.slice(1)) {
+    bound = crossJoin(bound, reference, bindReference(context, block, reference, bound));
+  }
+  checkUniqueAliases(bound.scope.relations);
+  checkLockedNames(bound.scope.relations, locking);
+  return bound;
+}
+
+function crossJoin(left: BoundFrom, reference: ast.TableReference, right: BoundFrom): BoundFrom {
+  const scope = left.scope.join(right.scope);
+  if (!isLateral(reference)) return { plan: join('inner', left.plan, right.plan, []), scope };
+  return { plan: applyJoin(left.plan, right.plan, false, []), scope };
+}
+
+function isLateral(reference: ast.TableReference): boolean {
+  return (reference.kind === 'derived-table' && reference.lateral) || reference.kind === 'json-table';
+}
+
+function applyJoin(
+  left: LogicalPlan,
+  right: LogicalPlan,
+  outer: boolean,
+  conditions: readonly Expression[],
+): LogicalPlan {
+  return apply(left, right, { kind: 'join', outer, conditions }, right.columns);
+}
+
+function checkUniqueAliases(relations: readonly Relation[]): void {
+  const seen = new Set<string>();
+  for (const relation of relations) {
+    const key = `${relation.database}\0${relation.alias}`;
+    if (seen.has(key)) throw sqlErrors.nonUniqTable(relation.alias);
+    seen.add(key);
+  }
+}
+
+/** `left` holds the tables that a LATERAL reference may use. */
+function bindReference(
+  context: BindContext,
+  block: Block,
+  reference: ast.TableReference,
+  left: BoundFrom | undefined,
+): BoundFrom {
+  switch (reference.kind) {
+    case 'table':
+      return bindTable(context, block, reference);
+    case 'derived-table':
+      return bindDerived(context, block, reference, left);
+    case 'join':
+      return bindJoin(context, block, reference, left);
+    case 'json-table':
+      return bindJsonTable(context, block, reference, left?.scope);
+    default:
+      return assertNever(reference);
+  }
+}
+
+function bindTable(context: BindContext, block: Block, reference: ast.BaseTable): BoundFrom {
+  const { past, mayReadPast } = context.environment;
+  if (reference.asOf !== undefined && past !== undefined) return bindPastTable(context, block, reference, past);
+  if (reference.asOf !== undefined && mayReadPast !== true) {
+    throw sqlErrors.invalidAsOf(
+      'as of timestamp is allowed only in a standalone query, in INSERT ... SELECT and in CREATE TABLE ... SELECT.',
+    );
+  }
+  const name = reference.table.name.name;
+  const alias = reference.alias?.name ?? name;
+  if (reference.table.schema === undefined) {
+    const cte = findCte(block.ctes, name);
+    if (cte !== undefined) return bindCteReference(context, cte, alias);
+  }
+  const database = reference.table.schema?.name ?? context.environment.currentDatabase;
+  if (database === null) throw sqlErrors.noDb();
+  const { catalog } = context.environment;
+  const virtual = catalog.virtualTable(database, name);
+  if (virtual !== undefined) {
+    const relation = { alias, database: database.toLowerCase(), guarded: { database, table: name } };
+    context.needsTable(relation.guarded);
+    const { columns, offsets, scope } = tableColumns(context, virtual.info, relation, false);
+    return { plan: { kind: 'virtual-source', columns, offsets, database, alias, table: virtual }, scope };
+  }
+  const table = catalog.table(database, name);
+  if (table === undefined) {
+    if (!catalog.hasDatabase(database)) throw sqlErrors.badDb(database);
+    throw missingTable(database, name);
+  }
+  refuseMerged(table);
+  if (table.view === undefined) context.mention(table, alias);
+  const relation = { alias, database, guarded: privilegeTargetOf(database, table) };
+  const lock = rowLock(alias, block.locking);
+  context.needsTable(relation.guarded);
+  if (table.view === undefined) context.needsReplacedTable(relation.guarded);
+  if (lock?.kind === 'update') context.needsLock(relation.guarded);
+  if (reference.sample !== undefined) {
+    const host: CompatibilityHost = {
+      variable: (name) => context.environment.variable('session', name),
+      warn: (warning) => context.warnings.push(warning),
+    };
+    reportIgnored(host, { what: 'TABLESAMPLE', instead: 'all rows are read' });
+  }
+  const bound =
+    table.view === undefined
+      ? bindStoredTable(context, table, relation, reference)
+      : bindView(context, table, relation);
+  return lock === undefined ? bound : { ...bound, plan: lockSources(bound.plan, lock, context.lockingReads) };
+}
+
+/** Binds a table or view that a write reads AS OF a timestamp. A locking clause does not apply to it. */
+function bindPastTable(context: BindContext, block: Block, reference: ast.BaseTable, past: PastSchema): BoundFrom {
+  const { schema, name } = reference.table;
+  const { catalog, currentDatabase } = context.environment;
+  const notStored = (): Error =>
+    sqlErrors.invalidAsOf(`'${name.name}' has no history: it is not a permanent table or a view.`);
+  const current = catalog.table(schema?.name ?? currentDatabase ?? '', name.name);
+  if (current !== undefined && isTemporaryTable(current)) throw notStored();
+  const bound = context.inPast(past, () =>
+    bindTable(context, { ...block, locking: [] }, { ...reference, asOf: undefined }),
+  );
+  if (bound.plan.kind === 'virtual-source' || bound.plan.kind === 'cte-reference') throw notStored();
+  return bound;
+}
+
+/** Binds a table as a DataSource with all its public columns and the hidden row id. */
+function bindStoredTable(
+  context: BindContext,
+  table: TableInfo,
+  relation: Relation,
+  reference: Pick<ast.BaseTable, 'indexHints' | 'partitions'>,
+): BoundFrom {
+  const { columns, offsets, scope } = tableColumns(context, table, relation, true);
+  const figures = context.environment.figures(table);
+  const partitions = namedPartitions(table, reference.partitions);
+  const plan: LogicalPlan = {
+    kind: 'data-source',
+    columns,
+    offsets,
+    database: relation.database,
+    alias: relation.alias,
+    table,
+    conditions: [],
+    estimatedRows: figures.rows,
+    figures,
+    indexHints: indexHints(context, table, reference.indexHints),
+    lock: undefined,
+    ...(partitions === undefined ? {} : { partitions }),
+    ...(context.environment.isColumnar?.(table) === true ? { isColumnar: true } : {}),
+  };
+  return { plan, scope };
+}
+
+interface TableColumns {
+  readonly columns: readonly PlanColumn[];
+  readonly offsets: readonly number[];
+  readonly scope: FromScope;
+}
+
+function tableColumns(context: BindContext, table: TableInfo, relation: Relation, stored: boolean): TableColumns {
+  const columns: PlanColumn[] = [];
+  const offsets: number[] = [];
+  const scopeColumns: ScopeColumn[] = [];
+  const indexed: IndexedExpression[] = [];
+  for (const column of table.columns) {
+    if (column.state !== 'public') continue;
+    const uid = context.nextUid();
+    const { name, invisible: hidden } = column;
+    const type = valueType(column.type);
+    columns.push({ uid, type, name });
+    offsets.push(column.offset);
+    const origin = originOf(relation.database, table, column);
+    const scopeColumn = { uid, type, name, relation, origin, hidden };
+    if (column.isIndexExpression !== true) scopeColumns.push(scopeColumn);
+    else if (column.elementType !== undefined)
+      indexed.push({ text: arrayText(column), column: scopeColumn, arrayOffset: column.offset });
+    else indexed.push({ text: column.generated?.text ?? '', column: scopeColumn });
+    indexed.push(...equivalentExpressions(table, column, scopeColumn));
+  }
+  if (stored && !table.pkIsHandle && !table.isCommonHandle) {
+    const uid = context.nextUid();
+    const type = context.rowIdType;
+    columns.push({ uid, type, name: ROW_ID_NAME });
+    offsets.push(-1);
+    scopeColumns.push({ uid, type, name: ROW_ID_NAME, relation, origin: undefined, hidden: true });
+  }
+  return { columns, offsets, scope: FromScope.of(scopeColumns, relation, indexed) };
+}
+
+/** Throws 1176 if a hint of any kind names an invisible index. */
+function refuseInvisible({ environment }: BindContext, table: TableInfo, hints: readonly ast.IndexHint[]): void {
+  for (const { name } of hints.flatMap((hint) => hint.indexes)) {
+    if (!table.indexes.some((index) => index.invisible && index.name.toLowerCase() === name.toLowerCase())) continue;
+    const switches = String(environment.variable('session', 'optimizer_switch').value);
+    if (!switches.includes('use_invisible_indexes=on')) throw sqlErrors.keyDoesNotExist(name, table.name);
+  }
+}
+
+function indexHints(context: BindContext, table: TableInfo, hints: readonly ast.IndexHint[]): IndexHints {
+  if (hints.length === 0) return noIndexHints;
+  refuseInvisible(context, table, hints);
+  const names = (action: ast.IndexHint['action']): string[] | undefined => {
+    const chosen = hints.filter((hint) => hint.action === action && (hint.scope ?? 'join') === 'join');
+    if (chosen.length === 0) return undefined;
+    for (const hint of chosen) context.environment.obeyedHints?.add(hint);
+    return chosen.flatMap((hint) => hint.indexes.map((index) => checkIndexName(table, index.name, action)));
+  };
+  return { use: names('use'), force: names('force'), ignore: names('ignore') ?? [] };
+}
+
+function checkIndexName(table: TableInfo, name: string, action: ast.IndexHint['action']): string {
+  const wanted = name.toLowerCase();
+  const found = table.indexes.find((index) => index.name.toLowerCase() === wanted);
+  if (found === undefined && !(wanted === 'primary' && table.pkIsHandle)) {
+    throw sqlErrors.keyDoesNotExist(name, table.name);
+  }
+  // The index exists now, but did not when the transaction took its snapshot.
+  if (found?.state === 'none' && action === 'force') throw sqlErrors.tableDefChanged();
+  return wanted;
+}
+
+function bindView(context: BindContext, view: TableInfo, relation: Relation): BoundFrom {
+  const merged = context.bindMergedView(view, relation);
+  if (merged !== undefined) return merged;
+  const bound = context.bindView(view, relation.database);
+  const names = view.view?.columns ?? [];
+  const invalid = sqlErrors.viewInvalid(relation.database, view.name);
+  if (names.length > 0 && names.length !== bound.output.length) throw invalid;
+  // The column metadata sent to clients names the view as the column's table.
+  const output = bound.output.map((item, i): OutputColumn => {
+    const column = names[i] ?? item.name;
+    if (item.origin === undefined) return item;
+    const stored = item.origin.stored ?? item.origin;
+    return { ...item, origin: { ...item.origin, table: view.name, column, stored } };
+  });
+  return { plan: bound.plan, scope: derivedScope({ ...bound, output }, names, relation) };
+}
+
+function bindDerived(
+  context: BindContext,
+  block: Block,
+  reference: ast.DerivedTable,
+  left: BoundFrom | undefined,
+): BoundFrom {
+  const inner = reference.lateral
+    ? newBlock({ ...block, scope: left?.scope ?? FromScope.empty }, block.ctes)
+    : siblingBlock(block, block.ctes);
+  const query = roundMaterialized(context, reference.query, context.bindQuery(reference.query, inner));
+  const bound = keptRows(context, reference, query);
+  for (const uid of inner.correlated) block.correlated.add(uid);
+  if (left !== undefined) for (const column of left.scope.columns) block.correlated.delete(column.uid);
+  const relation = { alias: reference.alias.name, database: '' };
+  const names = reference.columns.map((column) => column.name);
+  if (names.length > 0 && names.length !== bound.output.length) throw sqlErrors.viewWrongList();
+  return { plan: bound.plan, scope: derivedScope(bound, names, relation) };
+}
+
+function keptRows(context: BindContext, { query, alias }: ast.DerivedTable, bound: BoundQuery): BoundQuery {
+  if (!isMaterializedQuery(query, bound)) return bound;
+  const definition: CteDefinition = { name: alias.name, plan: bound.plan, references: 1, isKept: true };
+  const output = withOwnUids(context, bound.output);
+  const columns = output.map((item) => item.column);
+  return { plan: { kind: 'cte-reference', definition, alias: alias.name, columns }, output };
+}
+
+function withOwnUids(context: BindContext, output: readonly OutputColumn[]): readonly OutputColumn[] {
+  return output.map((item) => ({ ...item, column: { ...item.column, uid: context.nextUid() } }));
+}
+
+function derivedScope(
+  { output, passed }: Omit<BoundQuery, 'plan'>,
+  names: readonly string[],
+  relation: Relation,
+): FromScope {
+  const seen = new Set<string>();
+  const columns = output.map(({ column, name, origin }, i): ScopeColumn => {
+    const shown = names[i] ?? name;
+    if (seen.has(shown.toLowerCase())) throw sqlErrors.dupFieldName(shown);
+    seen.add(shown.toLowerCase());
+    const { uid, type, coercibility } = column;
+    const inner = passed?.columns[i];
+    return { uid, type, coercibility, name: shown, relation, origin, hidden: false, base: inner?.base ?? inner };
+  });
+  const indexed = passed?.indexed.flatMap((expression) => {
+    const column = columns[passed.columns.indexOf(expression.column)];
+    return column === undefined ? [] : [{ ...expression, column }];
+  });
+  return FromScope.of(columns, relation, indexed);
+}
+
+function bindCteReference(context: BindContext, named: CteBinding, alias: string): BoundFrom {
+  context.expansion.name(named.queries ?? 1, { isRepeated: named.definition.references > 0 });
+  const cte = named.definition.references === 0 ? named : (named.another?.() ?? named);
+  cte.definition.references++;
+  const relation = { alias, database: '' };
+  const output = withOwnUids(context, cte.output);
+  const columns = output.map((item) => item.column);
+  return {
+    plan: { kind: 'cte-reference', definition: cte.definition, alias, columns },
+    scope: derivedScope({ output }, [], relation),
+  };
+}
+
+/* ------------------------------------------------------------------ joins */
+
+function bindJoin(
+  context: BindContext,
+  block: Block,
+  reference: ast.Join,
+  outerLeft: BoundFrom | undefined,
+): BoundFrom {
+  const left = bindReference(context, block, reference.left, outerLeft);
+  const visibleLeft = outerLeft === undefined ? left : { ...left, scope: outerLeft.scope.join(left.scope) };
+  // The right table of a RIGHT or FULL JOIN is read by itself, so it cannot reference the left side.
+  const isFirst = reference.type === 'right' || reference.type === 'full';
+  warnOfFullAsAlias(context, reference);
+  const right = bindReference(context, block, reference.right, isFirst ? outerLeft : visibleLeft);
+  const scopes = joinScopes(reference, left.scope, right.scope);
+  const applies: PendingApply[] = [];
+  const conditions = [...scopes.equalities(context)];
+  if (reference.on !== undefined) {
+    const onBlock: Block = { ...block, scope: scopes.all };
+    const binder = new ExpressionBinder({ context, block: onBlock, clause: 'on clause', applies });
+    conditions.push(...conjuncts(binder.bind(reference.on)));
+  }
+  const plan = joinPlans(context, reference, left.plan, right.plan, conditions, applies);
+  if (reference.type !== 'full') return { plan, scope: scopes.result };
+  return withFullJoinScope(context, reference, plan, left, right);
+}
+
+/** `a FULL JOIN b USING (…)` is an inner join in MySQL, with FULL as an alias, which is rarely what was meant. */
+function warnOfFullAsAlias(context: BindContext, { left }: ast.Join): void {
+  const table = left.kind === 'join' ? left.right : left;
+  if (table.kind === 'join' || table.alias?.quoted !== false || table.alias.name.toLowerCase() !== 'full') return;
+  const { errno, message } = sqlErrors.fullAsIdentifier();
+  context.warnings.push({ level: 'Warning', errno, message });
+}
+
+/** Names the columns of a full outer join. A common column of USING or NATURAL has the value of either side. */
+function withFullJoinScope(
+  context: BindContext,
+  reference: ast.Join,
+  plan: LogicalPlan,
+  left: BoundFrom,
+  right: BoundFrom,
+): BoundFrom {
+  const outputs = new Map(
+    [...left.plan.columns, ...right.plan.columns].map(({ uid }, i) => [uid, plan.columns[i]?.uid]),
+  );
+  const [one, other] = [left, right].map(({ scope }) =>
+    nullableScope(scope, (uid) => defined(outputs.get(uid), 'a column in scope is in the plan')),
+  ) as [FromScope, FromScope];
+  const both = one.join(other);
+  const names = commonNames(reference, one, other);
+  if (names.length === 0) return { plan, scope: both };
+  const sources = names.map((name) => [one, other].map((side) => columnNamed(side, name, 'from clause')));
+  for (const column of sources.flat()) context.needsColumn(column);
+  const values = sources.map((pair) => context.call('coalesce', pair.map(columnOf)));
+  const common = values.map(
+    ({ type }, i): ScopeColumn => ({
+      uid: context.nextUid(),
+      type,
+      name: sources[i]?.[0]?.name ?? '',
+      relation: { alias: '', database: '' },
+      origin: undefined,
+      hidden: false,
+    }),
+  );
+  const rest = both.visible.filter((column) => !sources.some((pair) => pair.includes(column)));
+  const columns = [...plan.columns, ...common.map(({ uid, type, name }) => ({ uid, type, name }))];
+  return {
+    plan: project(plan, columns, [...plan.columns.map(columnOf), ...values]),
+    scope: new FromScope([...both.columns, ...common], [...common, ...rest], both.relations),
+  };
+}
+
+function joinPlans(
+  context: BindContext,
+  reference: ast.Join,
+  left: LogicalPlan,
+  right: LogicalPlan,
+  conditions: readonly Expression[],
+  applies: readonly PendingApply[],
+): LogicalPlan {
+  switch (reference.type) {
+    case 'inner':
+    case 'cross':
+    case 'straight': {
+      if (isLateral(reference.right)) return applyJoin(left, right, false, conditions);
+      if (applies.length > 0) return select(applyPending(join('inner', left, right, []), applies), conditions);
+      return join('inner', left, right, conditions, reference.type === 'straight');
+    }
+    case 'left':
+      if (isLateral(reference.right)) return applyJoin(left, right, true, conditions);
+      return outerJoin(context, left, right, conditions, applies);
+    case 'right':
+      return outerJoin(context, right, left, conditions, applies);
+    case 'full':
+      return fullOuterJoin(context, left, right, conditions, applies);
+    default:
+      return assertNever(reference.type);
+  }
+}
+
+interface JoinScopes {
+  /** The columns of both sides, which ON may reference. */
+  readonly all: FromScope;
+  readonly result: FromScope;
+  equalities(context: BindContext): readonly Expression[];
+}
+
+function nullableScope(scope: FromScope, uidOf = (uid: number): number => uid): FromScope {
+  const byColumn = new Map<ScopeColumn, ScopeColumn>();
+  for (const column of scope.columns)
+    byColumn.set(column, { ...column, uid: uidOf(column.uid), type: { ...column.type, nullable: true } });
+  const mapped = (column: ScopeColumn): ScopeColumn => byColumn.get(column) ?? column;
+  return new FromScope(scope.columns.map(mapped), scope.visible.map(mapped), scope.relations);
+}
+
+function joinScopes(reference: ast.Join, left: FromScope, right: FromScope): JoinScopes {
+  const leftAfter = reference.type === 'right' ? nullableScope(left) : left;
+  const rightAfter = reference.type === 'left' ? nullableScope(right) : right;
+  const names = commonNames(reference, left, right);
+  const all = leftAfter.join(rightAfter);
+  if (names.length === 0) {
+    const isTurned = reference.natural && reference.type === 'right';
+    return { all, result: isTurned ? coalescedScope(reference, leftAfter, rightAfter, []) : all, equalities: () => [] };
+  }
+  const pairs = names.map((name) => ({
+    left: columnNamed(left, name, 'from clause'),
+    right: columnNamed(right, name, 'from clause'),
+  }));
+  return {
+    all,
+    result: coalescedScope(reference, leftAfter, rightAfter, names),
+    equalities: (context) => pairs.map((pair) => context.call('=', [columnOf(pair.left), columnOf(pair.right)])),
+  };
+}
+
+function commonNames(reference: ast.Join, left: FromScope, right: FromScope): readonly string[] {
+  if (!reference.natural) return reference.using.map((column) => column.name);
+  const onRight = new Set(right.visible.filter((column) => !column.hidden).map((column) => column.name.toLowerCase()));
+  return left.visible
+    .filter((column) => !column.hidden && onRight.has(column.name.toLowerCase()))
+    .map((column) => column.name);
+}
+
+function columnNamed(scope: FromScope, name: string, clause: 'from clause'): ScopeColumn {
+  const reference: ast.ColumnReference = {
+    kind: 'column',
+    schema: undefined,
+    table: undefined,
+    name: { name, quoted: false },
+    start: 0,
+    end: 0,
+  };
+  const found = scope.find(reference, clause);
+  if (found === undefined) throw sqlErrors.badField(name, clause);
+  return found;
+}
+
+/**
+ * Returns the scope of a NATURAL or USING join: first the common columns, taken from the side that is never
+ * NULL-extended, then the remaining columns of both sides.
+ */
+function coalescedScope(reference: ast.Join, left: FromScope, right: FromScope, names: readonly string[]): FromScope {
+  const lower = new Set(names.map((name) => name.toLowerCase()));
+  const isCommon = (column: ScopeColumn): boolean => lower.has(column.name.toLowerCase());
+  const kept = reference.type === 'right' ? right : left;
+  const common = kept.visible.filter(isCommon).map((column) => columnNamed(kept, column.name, 'from clause'));
+  const first = reference.type === 'right' ? right : left;
+  const second = reference.type === 'right' ? left : right;
+  const rest = [...first.visible, ...second.visible].filter((column) => !isCommon(column));
+  return new FromScope(
+    [...left.columns, ...right.columns],
+    [...common, ...rest],
+    [...left.relations, ...right.relations],
+  );
+}

@@ -1,0 +1,342 @@
+/** Binds function calls, and the special SQL syntax (LIKE, CASE, CAST, ...) that is implemented by functions. */
+
+import { assertNever } from '../../../base/index.ts';
+import {
+  type Collation,
+  Decimal,
+  defaultCollation,
+  type Expression,
+  type FieldType,
+  fieldTypes,
+  findCharset,
+  findCollation,
+  type JsonNode,
+  type JsonResponse,
+  parseJsonText,
+  resolveAssignment,
+  resolveCast,
+  resolveCollate,
+  resolveConvertUsing,
+  resolveJsonValue,
+  resolveUserVariable,
+  sqlErrors,
+} from '../../../engine/index.ts';
+import type * as ast from '../../../parser/index.ts';
+import { textForBytes } from '../../statement/literal-collation.ts';
+import type { ExpressionBinder } from './bind-expression.ts';
+import { bindMatch } from './bind-match.ts';
+import { bindLoadFile, bindStoredCall } from './bind-stored-call.ts';
+import { isConstantInsertId, isConstantVariable } from './session-constants.ts';
+import { isStoredCall } from './stored-calls.ts';
+
+type SpecialForm =
+  | ast.LikeExpression
+  | ast.RegexpExpression
+  | ast.IsExpression
+  | ast.MemberOfExpression
+  | ast.CaseExpression
+  | ast.CastExpression
+  | ast.ConvertUsing
+  | ast.CollateExpression
+  | ast.FunctionCall
+  | ast.TrimFunction
+  | ast.ExtractFunction
+  | ast.TimestampFunction
+  | ast.DateArithmetic
+  | ast.CharFunction
+  | ast.WeightStringFunction
+  | ast.JsonValueFunction
+  | ast.JsonExtractOperator
+  | ast.MatchAgainst
+  | ast.UserVariable
+  | ast.SystemVariable
+  | ast.VariableAssignment;
+
+export function bindSpecialForm(binder: ExpressionBinder, node: SpecialForm): Expression {
+  switch (node.kind) {
+    case 'like':
+      return bindLike(binder, node);
+    case 'regexp':
+      return negate(
+        binder,
+        binder.call('regexp', [binder.bind(node.operand), binder.bind(node.pattern)]),
+        node.negated,
+      );
+    case 'is':
+      return binder.call(`is ${node.negated ? 'not ' : ''}${node.test}`, [binder.bind(node.operand)]);
+    case 'member-of':
+      return binder.call('member of', [binder.bind(node.operand), binder.bind(node.array)]);
+    case 'case':
+      return bindCase(binder, node);
+    case 'cast':
+      if (node.type.array && !binder.context.isOfTable) throw sqlErrors.notSupportedYet(ARRAY_OUTSIDE_INDEX);
+      if (GEOMETRY_KIND.test(node.type.name))
+        return binder.call(`cast as ${node.type.name}`, [binder.bind(node.operand)]);
+      return resolveCast(castOperand(binder, node), castType(binder, node.type));
+    case 'convert-using':
+      return resolveConvertUsing(binder.bind(node.operand), collationOfCharset(node.charset));
+    case 'collate':
+      return bindCollate(binder, node);
+    case 'call':
+      return bindCall(binder, node);
+    case 'trim':
+      return bindTrim(binder, node);
+    case 'extract':
+      return binder.call('extract', [text(binder, node.unit), binder.bind(node.operand)]);
+    case 'timestamp-function':
+      return binder.call(node.name, [text(binder, node.unit), binder.bind(node.left), binder.bind(node.right)]);
+    case 'date-arithmetic': {
+      const name = node.operator === '+' ? 'date_add' : 'date_sub';
+      return binder.call(name, [binder.bind(node.operand), binder.bind(node.amount), text(binder, node.unit)]);
+    }
+    case 'char': {
+      const bytes = binder.call('char', binder.bindAll(node.args));
+      return node.charset === undefined ? bytes : resolveConvertUsing(bytes, collationOfCharset(node.charset), 4);
+    }
+    case 'weight-string':
+      return bindWeightString(binder, node);
+    case 'json-value':
+      return bindJsonValue(binder, node);
+    case 'json-extract': {
+      const extracted = binder.call('json_extract', [binder.bind(node.column), fixed(binder).bind(node.path)]);
+      return node.unquote ? binder.call('json_unquote', [extracted]) : extracted;
+    }
+    case 'match':
+      return bindMatch(binder, node);
+    case 'user-variable':
+      return bindUserVariable(binder, node);
+    case 'system-variable':
+      return bindSystemVariable(binder, node);
+    case 'variable-assignment':
+      return resolveAssignment(node.name, binder.bind(node.value), binder.resolveOptions);
+    default:
+      return assertNever(node);
+  }
+}
+
+/**
+ * WEIGHT_STRING(x AS CHAR(n)) uses n characters and pads shorter strings with spaces. Binary strings are not padded.
+ */
+function bindWeightString(binder: ExpressionBinder, node: ast.WeightStringFunction): Expression {
+  const { as, length = 1 } = node;
+  const bound = binder.bind(node.operand);
+  if (as === undefined) return binder.call('weight_string', [bound]);
+  const characters: Expression = { kind: 'constant', value: length, type: binder.context.rowIdType };
+  if (as === 'char' && bound.type.class === 'bytes') {
+    return binder.call('weight_string', [binder.call('left', [bound, characters])]);
+  }
+  return binder.call('weight_string', [sized(binder, bound, as, length), ...(as === 'char' ? [characters] : [])]);
+}
+
+function sized(binder: ExpressionBinder, bound: Expression, as: 'char' | 'binary', length: number): Expression {
+  const { collation } = bound.type;
+  const isText = as === 'char' && bound.type.class === 'string';
+  const connection = binder.context.environment.collationConnection;
+  return resolveCast(
+    bound,
+    as === 'binary' ? fieldTypes.binary(length) : fieldTypes.char(length, isText ? collation : connection),
+  );
+}
+
+/**
+ * Applies AT TIME ZONE, which converts a TIMESTAMP to UTC, the only zone that MySQL allows there. Throws 1298 or 3998.
+ */
+function castOperand(binder: ExpressionBinder, { operand, timeZone }: ast.CastExpression): Expression {
+  const bound = binder.bind(operand);
+  if (timeZone === undefined) return bound;
+  if (timeZone !== '+00:00' && timeZone.toUpperCase() !== 'UTC') throw sqlErrors.unknownTimeZone(timeZone);
+  const isTimestamp = bound.type.name === 'timestamp' || (operand.kind === 'temporal' && operand.type === 'timestamp');
+  if (!isTimestamp) throw sqlErrors.invalidCast('TIMESTAMP WITH TIME ZONE');
+  const { value } = binder.context.environment.variable('session', 'time_zone');
+  return binder.call('convert_tz', [bound, text(binder, String(value)), text(binder, '+00:00')]);
+}
+
+function negate(binder: ExpressionBinder, expression: Expression, negated: boolean): Expression {
+  return negated ? binder.call('not', [expression]) : expression;
+}
+
+function text(binder: ExpressionBinder, value: string): Expression {
+  const type = fieldTypes.varchar(value.length, binder.context.environment.collationConnection);
+  return { kind: 'constant', value, type: { ...type, nullable: false } };
+}
+
+/**
+ * Returns a binder that keeps literals in the plan, because function arguments can affect the result type (ROUND(x, 2),
+ * NOW(3)).
+ */
+function fixed(binder: ExpressionBinder): ExpressionBinder {
+  return binder.with({ fixLiterals: true });
+}
+
+/** Throws 1210 if the escape character is empty under NO_BACKSLASH_ESCAPES. */
+function escapeOf(mark: Expression, needsOne: boolean): Expression {
+  if (needsOne && mark.kind === 'constant' && mark.value === '') throw sqlErrors.wrongArguments('ESCAPE');
+  return mark;
+}
+
+function bindLike(binder: ExpressionBinder, node: ast.LikeExpression): Expression {
+  const args = [binder.bind(node.operand), binder.bind(node.pattern)];
+  const hasNone = binder.context.environment.sqlMode.noBackslashEscapes;
+  if (node.escape !== undefined) args.push(escapeOf(fixed(binder).bind(node.escape), hasNone));
+  else if (hasNone) args.push(text(binder, ''));
+  return negate(binder, binder.call('like', args), node.negated);
+}
+
+function bindCase(binder: ExpressionBinder, node: ast.CaseExpression): Expression {
+  const inner = fixed(binder);
+  const args: Expression[] = [];
+  if (node.operand !== undefined) args.push(inner.bind(node.operand));
+  for (const branch of node.branches) args.push(inner.bind(branch.when), inner.bind(branch.result));
+  if (node.otherwise !== undefined) args.push(inner.bind(node.otherwise));
+  return binder.call(node.operand === undefined ? 'case' : 'simple case', args);
+}
+
+function bindCall(binder: ExpressionBinder, node: ast.FunctionCall): Expression {
+  if (isStoredCall(node)) return bindStoredCall(binder, node);
+  if (node.name === 'load_file') return bindLoadFile(binder, node);
+  if (node.name === 'last_insert_id' && isConstantInsertId(binder)) return binder.call('last insert id', []);
+  const inner = fixed(binder);
+  if (node.name === 'grouping' && binder.aggregates === undefined) throw sqlErrors.invalidGroupFuncUse();
+  if (node.name === 'any_value' || node.name === 'grouping') {
+    const args = inner.bindAll(node.args);
+    if (node.name === 'any_value' && binder.aggregates === undefined && args[0] !== undefined) return args[0];
+    const type = node.name === 'grouping' ? fieldTypes.bigint() : (args[0] as Expression).type;
+    return { kind: 'call', name: node.name, args, type };
+  }
+  return binder.call(node.name, inner.bindAll(node.args));
+}
+
+function bindTrim(binder: ExpressionBinder, node: ast.TrimFunction): Expression {
+  const name = node.side === 'both' ? 'trim' : node.side === 'leading' ? 'ltrim' : 'rtrim';
+  const operand = binder.bind(node.operand);
+  return binder.call(name, node.remove === undefined ? [operand] : [operand, fixed(binder).bind(node.remove)]);
+}
+
+function bindCollate(binder: ExpressionBinder, node: ast.CollateExpression): Expression {
+  const collation = findCollation(node.collation);
+  if (collation === undefined) throw sqlErrors.unknownCollation(node.collation);
+  return resolveCollate(binder.bind(node.operand), collation);
+}
+
+function collationOfCharset(charset: string): Collation {
+  const found = findCharset(charset);
+  const collation = found === undefined ? undefined : findCollation(found.defaultCollation);
+  if (collation === undefined) throw sqlErrors.unknownCharacterSet(charset);
+  return collation;
+}
+
+function bindJsonValue(binder: ExpressionBinder, node: ast.JsonValueFunction): Expression {
+  const returning = node.returning === undefined ? undefined : castType(binder, node.returning);
+  const responseOf = (response: ast.JsonResponse | undefined): JsonResponse => {
+    if (response === undefined) return { kind: 'null' };
+    return response.kind === 'default' ? { kind: 'default', value: defaultOf(response.value, returning) } : response;
+  };
+  return resolveJsonValue(binder.bind(node.document), fixed(binder).bind(node.path), {
+    returning,
+    onEmpty: responseOf(node.onEmpty),
+    onError: responseOf(node.onError),
+  });
+}
+
+/** Converts a DEFAULT literal. If the result type is JSON, a string is parsed as a JSON document. */
+function defaultOf(value: ast.Expression, returning: FieldType | undefined): JsonNode {
+  const isNegative = value.kind === 'unary' && value.operator === '-';
+  const literal = isNegative ? value.operand : value;
+  if (literal.kind === 'string') {
+    return returning?.class === 'json' ? parseJsonText(literal.value, 1, 'json_value') : literal.value;
+  }
+  const sign = isNegative ? '-' : '';
+  if (literal.kind === 'integer' || literal.kind === 'decimal') return Decimal.parse(`${sign}${literal.text}`) ?? null;
+  if (literal.kind === 'null') return null;
+  throw sqlErrors.notSupportedYet('a JSON_VALUE default that is not a literal');
+}
+
+/* ------------------------------------------------------------------ variables */
+
+function bindUserVariable(binder: ExpressionBinder, node: ast.UserVariable): Expression {
+  const { type, value } = binder.context.environment.userVariable(node.name.toLowerCase());
+  const read = resolveUserVariable(node.name, type, binder.resolveOptions);
+  const { context, clause } = binder;
+  const mayChange = context.setsVariables || (clause === 'field list' && context.callsStoredFunctions);
+  return mayChange && !isConstantVariable(binder, node.name)
+    ? read
+    : { kind: 'constant', value, type: read.type, coercibility: 2 };
+}
+
+function bindSystemVariable(binder: ExpressionBinder, node: ast.SystemVariable): Expression {
+  const scope = node.scope === 'persist' || node.scope === 'persist_only' ? 'global' : node.scope;
+  const { type, value } = binder.context.environment.variable(scope, node.name);
+  return { kind: 'constant', value, type: { ...type, nullable: true }, coercibility: 3 };
+}
+
+/* ------------------------------------------------------------------ cast types */
+
+function castType(binder: ExpressionBinder, type: ast.CastType): FieldType {
+  const nullable = (field: FieldType): FieldType => ({ ...field, nullable: true });
+  checkCastLength(type);
+  switch (type.name) {
+    case 'signed':
+      return nullable({ ...fieldTypes.bigint(), length: 21 });
+    case 'unsigned':
+      return nullable({ ...fieldTypes.bigint({ unsigned: true }), length: 21 });
+    case 'decimal':
+      return nullable(castDecimal(type));
+    case 'float':
+      return nullable((type.length ?? 0) > 24 ? fieldTypes.double() : fieldTypes.float());
+    case 'double':
+      return nullable(fieldTypes.double());
+    case 'date':
+      return nullable(fieldTypes.date());
+    case 'datetime':
+      return nullable(fieldTypes.datetime(fraction(type)));
+    case 'time':
+      return nullable(fieldTypes.time(fraction(type)));
+    case 'year':
+      return nullable(fieldTypes.year());
+    case 'json':
+      return nullable(fieldTypes.json());
+    case 'binary':
+      return nullable({ ...fieldTypes.varbinary(type.length ?? 0), length: type.length ?? -1 });
+    case 'char': {
+      const collation = castCollation(binder, type);
+      if (collation === textForBytes) return castType(binder, { ...type, name: 'binary' });
+      return nullable({ ...fieldTypes.varchar(type.length ?? 0, collation), length: type.length ?? -1 });
+    }
+    default:
+      throw sqlErrors.notSupportedYet(`CAST to ${type.name.toUpperCase()}`);
+  }
+}
+
+const ARRAY_OUTSIDE_INDEX =
+  'Use of CAST( .. AS .. ARRAY) outside of functional index in CREATE(non-SELECT)/ALTER TABLE or in general expressions';
+const GEOMETRY_KIND = /^((multi)?(point|linestring|polygon)|geometrycollection)$/;
+const MAX_CAST_LENGTH = 2 ** 32 - 1;
+
+function checkCastLength({ name, length = 0 }: ast.CastType): void {
+  if (name === 'float' && length > 53) throw sqlErrors.tooBigPrecision(length, 'CAST', 53);
+  if ((name === 'char' || name === 'binary') && length > MAX_CAST_LENGTH) {
+    throw sqlErrors.tooBigDisplayWidth('cast as char', MAX_CAST_LENGTH);
+  }
+}
+
+function castCollation(binder: ExpressionBinder, type: ast.CastType): Collation {
+  const { collationConnection } = binder.context.environment;
+  const charset = type.charset ?? collationConnection.charset;
+  if (type.binaryCollation) return findCollation(`${charset}_bin`) ?? defaultCollation;
+  return type.charset === undefined ? collationConnection : collationOfCharset(type.charset);
+}
+
+function castDecimal(type: ast.CastType): FieldType {
+  const precision = type.length ?? 10;
+  const scale = type.scale ?? 0;
+  if (scale > 30) throw sqlErrors.tooBigScale(scale, '', 30);
+  if (precision > 65) throw sqlErrors.tooBigPrecision(precision, '', 65);
+  if (scale > precision) throw sqlErrors.mBiggerThanD('');
+  return fieldTypes.decimal(precision, scale);
+}
+
+function fraction(type: ast.CastType): number {
+  const digits = type.length ?? 0;
+  if (digits > 6) throw sqlErrors.tooBigPrecision(digits, 'CAST', 6);
+  return digits;
+}

@@ -1,0 +1,168 @@
+/**
+ * Matches expressions to functional indexes and to indexed generated columns. An indexed expression is replaced by its
+ * column, so ordinary index selection applies to it. Expressions are compared by the SQL text stored in the schema.
+ */
+
+import {
+  type ColumnInfo,
+  coercibilityOf,
+  type Expression,
+  type FieldType,
+  type TableInfo,
+} from '../../../engine/index.ts';
+import type * as ast from '../../../parser/index.ts';
+import { quoteIdentifier } from '../../../parser/index.ts';
+import { columnOf, columnUids } from '../plan/expressions.ts';
+import type { BindContext } from './bind-context.ts';
+import type { Block } from './block.ts';
+import { ExpressionText } from './expression-text.ts';
+import type { ClauseName, IndexedExpression, ScopeColumn } from './scope.ts';
+
+interface Binder {
+  readonly context: BindContext;
+  readonly block: Block;
+  readonly clause: ClauseName;
+}
+
+const CLAUSES: ReadonlySet<ClauseName> = new Set(['where clause', 'on clause', 'order clause']);
+
+/** Literals and plain column names are never the expression of a functional index. */
+const PLAIN: ReadonlySet<ast.Expression['kind']> = new Set([
+  'string',
+  'integer',
+  'decimal',
+  'float',
+  'bytes',
+  'null',
+  'boolean',
+  'temporal',
+  'parameter',
+  'column',
+]);
+
+/** For each function, the argument positions that may hold an indexed array. */
+const ARRAY_ARGUMENTS: Readonly<Record<string, readonly number[]>> = {
+  'member of': [1],
+  json_contains: [0],
+  json_overlaps: [0, 1],
+};
+
+/** The stored text of `CAST(x AS CHAR(n))`, with or without COLLATE. A functional index on a long text needs the cast. */
+const CAST_TO_CHAR =
+  /^(?:\(cast\((.*) as char\(\d+\) charset \w+\) collate \w+\)|cast\((.*) as char\(\d+\) charset \w+\))$/s;
+
+/** Returns the expressions whose values an indexed generated column holds after a conversion to its type. */
+export function equivalentExpressions(table: TableInfo, info: ColumnInfo, column: ScopeColumn): IndexedExpression[] {
+  const text = info.generated?.text;
+  if (text === undefined || info.elementType !== undefined) return [];
+  if (!table.indexes.some(({ columns }) => columns.some(({ columnOffset }) => columnOffset === info.offset))) return [];
+  const cast = CAST_TO_CHAR.exec(text);
+  const texts = [info.isIndexExpression === true ? undefined : text, cast?.[1] ?? cast?.[2]];
+  return texts.flatMap((known) => (known === undefined ? [] : [{ text: known, column, isConverted: true }]));
+}
+
+/** Returns the column that replaces the expression, or undefined. `bindPlain` binds the expression as it is written. */
+export function bindIndexedExpression(
+  binder: Binder,
+  indexed: readonly IndexedExpression[],
+  node: ast.Expression,
+  bindPlain: () => Expression,
+): Expression | undefined {
+  if (PLAIN.has(node.kind) || !CLAUSES.has(binder.clause)) return undefined;
+  // In ORDER BY, the replacement would no longer match the same expression in GROUP BY or DISTINCT.
+  const isOrder = binder.clause === 'order clause' && binder.block.isUngrouped !== true;
+  const found = matching(
+    binder,
+    indexed.filter(({ arrayOffset, isConverted }) => arrayOffset === undefined && !(isOrder && isConverted === true)),
+    node,
+  );
+  const exact = found.find(({ isConverted }) => isConverted !== true);
+  if (exact !== undefined || found.length === 0) return exact && columnOf(exact.column);
+  const plain = bindPlain();
+  const holder = found.find(({ column }) => keepsValues(column.type, plain.type));
+  if (holder === undefined) return plain;
+  const column = columnOf(holder.column);
+  if (plain.type.class !== 'string') return column;
+  const coercibility = coercibilityOf(plain);
+  if (plain.type.collation === column.type.collation) return { ...column, coercibility };
+  return { kind: 'call', name: 'cast', args: [column], type: plain.type, coercibility };
+}
+
+/** Returns whether a column stores the values of an expression without rounding them or removing spaces. */
+function keepsValues(column: FieldType, value: FieldType): boolean {
+  if (column.class !== value.class) return false;
+  switch (column.class) {
+    case 'int':
+      return column.name !== 'bit' && column.name !== 'year' && column.unsigned === value.unsigned;
+    case 'string':
+      return column.name !== 'char' && column.collation.charset === value.collation.charset;
+    case 'real':
+      return column.name === 'double' && column.scale === value.scale;
+    case 'decimal':
+      return column.scale === value.scale;
+    case 'datetime':
+    case 'time':
+      return column.name === value.name && column.scale === value.scale;
+    default:
+      return false;
+  }
+}
+
+/** Annotates a MEMBER OF, JSON_CONTAINS or JSON_OVERLAPS call with the multi-valued indexes on its array argument. */
+export function withIndexedArrays(binder: Binder, node: ast.Expression, bound: Expression): Expression {
+  if (bound.kind !== 'call' || !CLAUSES.has(binder.clause)) return bound;
+  const args = node.kind === 'member-of' ? [node.operand, node.array] : node.kind === 'call' ? node.args : [];
+  const arrays = binder.block.scope.indexed.filter(({ arrayOffset }) => arrayOffset !== undefined);
+  for (const argument of args.length === 2 ? (ARRAY_ARGUMENTS[bound.name] ?? []) : []) {
+    const offsets = matching(binder, arrays, args[argument] as ast.Expression).map(
+      ({ arrayOffset }) => arrayOffset as number,
+    );
+    const uids = [...columnUids(bound.args[argument] as Expression)];
+    if (offsets.length > 0) return { ...bound, indexed: { argument, offsets, uids } };
+  }
+  return bound;
+}
+
+function matching(
+  { context, block, clause }: Binder,
+  indexed: readonly IndexedExpression[],
+  node: ast.Expression,
+): readonly IndexedExpression[] {
+  if (indexed.length === 0) return [];
+  const named: ScopeColumn[] = [];
+  let isForeign = false;
+  const printer = new ExpressionText({
+    introducers: true,
+    query: () => {
+      isForeign = true;
+      return '';
+    },
+    column: (reference) => {
+      const column = block.scope.find(reference, clause);
+      if (column === undefined) isForeign = true;
+      else named.push(column);
+      return quoteIdentifier((column?.base ?? column)?.origin?.column ?? '');
+    },
+  });
+  const text = printer.print(node);
+  const [first] = named;
+  if (isForeign || first === undefined) return [];
+  const found = indexed.filter(
+    ({ text: known, column }) => known === text && named.every((other) => isOfSameRow(other, column)),
+  );
+  if (found.length === 0) return found;
+  for (const column of named) context.needsColumn(column);
+  fixLiterals(context, node);
+  return found;
+}
+
+function isOfSameRow(one: ScopeColumn, other: ScopeColumn): boolean {
+  return one.relation === other.relation && one.base?.relation === other.base?.relation;
+}
+
+/** Marks the plan as valid only for the current values of these literals. */
+function fixLiterals(context: BindContext, value: unknown): void {
+  if (value === null || typeof value !== 'object' || value instanceof Uint8Array) return;
+  if ('slot' in value && typeof value.slot === 'number' && value.slot >= 0) context.fixedSlots.add(value.slot);
+  for (const item of Object.values(value)) fixLiterals(context, item);
+}

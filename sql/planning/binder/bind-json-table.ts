@@ -1,0 +1,116 @@
+/**
+ * Binds JSON_TABLE: its columns, including nested ones, and its document, which may reference tables earlier in FROM.
+ */
+
+import {
+  defaultCollation,
+  fieldTypes,
+  type JsonMember,
+  type JsonNode,
+  type JsonResponse,
+  type JsonTablePart,
+  parseJsonPath,
+  parseJsonText,
+  sqlErrors,
+} from '../../../engine/index.ts';
+import type * as ast from '../../../parser/index.ts';
+import { columnOf } from '../plan/expressions.ts';
+import type { JsonTablePlan, LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
+import { apply, applyPending, keep, oneRow, type PendingApply, project } from '../plan/plan-builders.ts';
+import type { BindContext } from './bind-context.ts';
+import { ExpressionBinder } from './bind-expression.ts';
+import type { Block } from './block.ts';
+import { columnType } from './column-type.ts';
+import { FromScope, type Relation, type ScopeColumn } from './scope.ts';
+
+const MAX_NESTED_PARTS = 256;
+const NULL_RESPONSE: JsonResponse = { kind: 'null' };
+
+export function bindJsonTable(
+  context: BindContext,
+  block: Block,
+  reference: ast.JsonTable,
+  left: FromScope | undefined,
+): { readonly plan: LogicalPlan; readonly scope: FromScope } {
+  const alias = reference.alias.name;
+  const applies: PendingApply[] = [];
+  const scoped = { ...block, scope: left ?? FromScope.empty };
+  const binder = new ExpressionBinder({ context, block: scoped, clause: 'a table function argument', applies });
+  const document = binder.bind(reference.document);
+  const shape = new TableShape(context, alias);
+  const part = shape.part(reference.path, reference.columns);
+  const relation: Relation = { alias, database: '' };
+  const scopeColumns = shape.columns.map(
+    ({ uid, type, name }): ScopeColumn => ({ uid, type, name, relation, origin: undefined, hidden: false }),
+  );
+  const table: JsonTablePlan = { kind: 'json-table', columns: shape.columns, alias, document, part };
+  const plan = applies.length === 0 ? table : withComputedDocument(context, table, applies);
+  return { plan, scope: FromScope.of(scopeColumns, relation) };
+}
+
+/** Computes a document that has subqueries or stored function calls before the table reads it. */
+function withComputedDocument(
+  context: BindContext,
+  table: JsonTablePlan,
+  applies: readonly PendingApply[],
+): LogicalPlan {
+  const column: PlanColumn = { uid: context.nextUid(), type: table.document.type, name: 'document' };
+  const source = project(applyPending(oneRow, applies), [column], [table.document]);
+  const rows = { ...table, document: columnOf(column) };
+  return keep(apply(source, rows, { kind: 'join', outer: false, conditions: [] }, table.columns), table.columns);
+}
+
+class TableShape {
+  readonly columns: PlanColumn[] = [];
+  readonly #context: BindContext;
+  readonly #alias: string;
+  #parts = 0;
+
+  constructor(context: BindContext, alias: string) {
+    this.#context = context;
+    this.#alias = alias;
+  }
+
+  part(path: string, columns: readonly ast.JsonTableColumn[]): JsonTablePart {
+    if (++this.#parts > MAX_NESTED_PARTS) throw sqlErrors.tooManyNestedPaths(MAX_NESTED_PARTS, this.#alias);
+    const own: JsonTablePart['columns'][number][] = [];
+    const nested: JsonTablePart[] = [];
+    for (const column of columns) {
+      if (column.kind === 'nested') nested.push(this.part(column.path, column.columns));
+      else own.push(this.#column(column));
+    }
+    return { path: parseJsonPath(path), columns: own, nested };
+  }
+
+  #column(column: Exclude<ast.JsonTableColumn, { kind: 'nested' }>): JsonTablePart['columns'][number] {
+    const { name } = column.name;
+    if (this.columns.some((other) => other.name.toLowerCase() === name.toLowerCase()))
+      throw sqlErrors.dupFieldName(name);
+    const at = this.columns.length;
+    const type =
+      column.kind === 'ordinality'
+        ? fieldTypes.bigint()
+        : columnType(name, column.type, { collation: defaultCollation });
+    const nullable = { ...type, nullable: true };
+    this.columns.push({ uid: this.#context.nextUid(), type: nullable, name });
+    if (column.kind === 'ordinality') return { kind: 'ordinality', at };
+    const member: JsonMember = {
+      name,
+      type: nullable,
+      onEmpty: responseOf(column.onEmpty),
+      onError: responseOf(column.onError),
+    };
+    return { kind: column.kind, at, path: parseJsonPath(column.path), member };
+  }
+}
+
+/** A DEFAULT value is parsed as JSON. */
+function responseOf(response: ast.JsonResponse | undefined): JsonResponse {
+  if (response === undefined) return NULL_RESPONSE;
+  return response.kind === 'default' ? { kind: 'default', value: defaultOf(response.value) } : response;
+}
+
+function defaultOf(value: ast.Expression): JsonNode {
+  if (value.kind !== 'string') throw sqlErrors.notSupportedYet('a JSON_TABLE default that is not a string');
+  return parseJsonText(value.value, 1, 'JSON_TABLE');
+}

@@ -1,0 +1,310 @@
+/**
+ * Binds literals and placeholders. A literal that the plan cache extracted from the SQL text becomes a parameter, so
+ * that one plan serves all values. A literal whose value affects the plan, such as one in the select list or the 1 of
+ * ORDER BY 1, stays a constant. The cached plan is then reused only for the same value.
+ */
+
+import {
+  asNullable,
+  type Charset,
+  type Collation,
+  type ConstantExpression,
+  canonicalInt,
+  Decimal,
+  defaultCollation,
+  type Expression,
+  type FieldType,
+  fieldTypes,
+  findCharset,
+  findCollation,
+  inWholeUnits,
+  parseDateTime,
+  parseTime,
+  resolveCast,
+  type SqlError,
+  sqlErrors,
+  validPrefixBytes,
+} from '../../../engine/index.ts';
+import type * as ast from '../../../parser/index.ts';
+import { textForBytes } from '../../statement/literal-collation.ts';
+import type { BindContext } from './bind-context.ts';
+
+const MAX_SIGNED = 9223372036854775807n;
+
+type LiteralNode = ast.Literal | ast.ParameterMarker;
+
+/** `negative` folds a preceding unary minus into the literal. */
+export function bindLiteral(node: LiteralNode, context: BindContext, fixed: boolean, negative = false): Expression {
+  if (node.kind === 'parameter') {
+    context.usedSlots.add(node.index);
+    const given = context.environment.parameterTypes[node.index];
+    const type = given === undefined ? unknownParameterType(context) : markerType(given, context);
+    return { kind: 'parameter', index: node.index, type: asNullable(type), origin: 'marker' };
+  }
+  if ('slot' in node && node.slot >= 0) {
+    if (!fixed && !negative && isParameterisable(node)) {
+      context.usedSlots.add(node.slot);
+      return { kind: 'parameter', index: node.slot, type: literalType(node, context) };
+    }
+    context.fixedSlots.add(node.slot);
+  }
+  const constant = literalConstant(node, context, negative);
+  return node.kind === 'temporal' && node.type === 'timestamp' && /\d[+-]\d\d:\d\d\s*$/.test(node.value)
+    ? inSessionZone(node.value, constant.type, context)
+    : constant;
+}
+
+/**
+ * A TIMESTAMP literal with an offset ('… +02:00') is converted at run time, in the time zone of the executing session.
+ */
+function inSessionZone(value: string, type: FieldType, context: BindContext): Expression {
+  const text = { ...fieldTypes.varchar(value.length, context.environment.collationConnection), nullable: false };
+  return resolveCast({ kind: 'constant', value, type: text }, type);
+}
+
+function isParameterisable(node: LiteralNode): boolean {
+  if (node.kind === 'integer' || node.kind === 'decimal' || node.kind === 'float') return true;
+  return node.kind === 'string' && node.charset === undefined && node.bytes === undefined && !node.national;
+}
+
+/** A string parameter has the connection's character set, even if it came from a variable with another one. */
+function markerType(type: FieldType, { environment }: BindContext): FieldType {
+  const { collationConnection } = environment;
+  const isOther = type.class === 'string' && type.collation.name !== collationConnection.name;
+  return isOther ? fieldTypes.varchar(type.length, collationConnection) : type;
+}
+
+function unknownParameterType(context: BindContext): FieldType {
+  return fieldTypes.varchar(65_535, context.environment.collationConnection);
+}
+
+/**
+ * Returns a literal's type for type inference. It is independent of the value, so that plans can be shared between
+ * values.
+ */
+function literalType(node: ast.Literal, context: BindContext): FieldType {
+  switch (node.kind) {
+    case 'integer':
+      return fieldTypes.bigint({ unsigned: typeof node.value !== 'number' && node.value > MAX_SIGNED });
+    case 'float':
+      return fieldTypes.double();
+    default:
+      return literalConstant(node, context, false).type;
+  }
+}
+
+function literalConstant(node: ast.Literal, context: BindContext, negative: boolean): ConstantExpression {
+  switch (node.kind) {
+    case 'integer':
+      return integerConstant(node, negative);
+    case 'decimal': {
+      const value = parseDecimal(negative ? `-${node.text}` : node.text);
+      const digits = Math.max(1, value.integerDigits) + value.scale;
+      return { kind: 'constant', value, type: decimalType(Math.min(65, digits), value.scale) };
+    }
+    case 'float':
+      return { kind: 'constant', value: negative ? -node.value : node.value, type: doubleType };
+    case 'string':
+      return stringConstant(node, context);
+    case 'bytes':
+      if (node.charset !== undefined) return introducedDigits(node.bytes, node.charset);
+      return {
+        kind: 'constant',
+        value: node.bytes,
+        type: bytesConstant(node.bytes).type,
+        isHexLiteral: true,
+        isBitLiteral: node.notation === 'bit',
+      };
+    case 'null':
+      return { kind: 'constant', value: null, type: nullType };
+    case 'boolean':
+      return { kind: 'constant', value: node.value ? 1 : 0, type: booleanType, isBooleanLiteral: true };
+    case 'temporal':
+      return temporalConstant(node, context);
+  }
+}
+
+function integerConstant(node: ast.IntegerLiteral, negative: boolean): ConstantExpression {
+  const digits = node.text.startsWith('0') ? String(node.value).length : node.text.length;
+  if (typeof node.value === 'number') {
+    return { kind: 'constant', value: negative ? 0 - node.value : node.value, type: integerType(false, digits) };
+  }
+  const value = negative ? -node.value : node.value;
+  if (value < -MAX_SIGNED - 1n) {
+    const decimal = parseDecimal(value.toString());
+    return { kind: 'constant', value: decimal, type: { ...fieldTypes.decimal(digits, 0), nullable: false } };
+  }
+  return { kind: 'constant', value: canonicalInt(value), type: integerType(value > MAX_SIGNED, digits) };
+}
+
+/** Literal types are cached by kind and length, because an INSERT may have thousands of literals. */
+const integerTypes: Readonly<Record<'signed' | 'unsigned', FieldType[]>> = { signed: [], unsigned: [] };
+const decimalTypes: FieldType[][] = [];
+const doubleType: FieldType = { ...fieldTypes.double(), nullable: false };
+const booleanType: FieldType = { ...fieldTypes.bigint(), length: 1, nullable: false };
+const nullType: FieldType = { ...fieldTypes.null(), nullable: true };
+const textTypes = new WeakMap<Collation, FieldType[]>();
+const MAX_KEPT_LENGTH = 1024;
+
+function integerType(unsigned: boolean, digits: number): FieldType {
+  const known = integerTypes[unsigned ? 'unsigned' : 'signed'];
+  // The length includes the sign, even for a positive value.
+  const length = unsigned ? digits : digits + 1;
+  return (known[digits] ??= { ...fieldTypes.bigint({ unsigned }), nullable: false, length });
+}
+
+function decimalType(precision: number, scale: number): FieldType {
+  const known = (decimalTypes[precision] ??= []);
+  return (known[scale] ??= { ...fieldTypes.decimal(precision, scale), nullable: false });
+}
+
+function textType(length: number, collation: Collation): FieldType {
+  if (length > MAX_KEPT_LENGTH) return { ...fieldTypes.varchar(length, collation), nullable: false };
+  let known = textTypes.get(collation);
+  if (known === undefined) textTypes.set(collation, (known = []));
+  return (known[length] ??= { ...fieldTypes.varchar(length, collation), nullable: false });
+}
+
+const BIGINT_DIGITS = 19;
+
+/**
+ * Returns the types for `PlainValue`s that are stored directly in a column, where the length of the literal's type is
+ * irrelevant.
+ */
+export function bareLiteralTypes({ environment }: BindContext): Readonly<Record<'integer' | 'text', FieldType>> {
+  const text = textType(MAX_KEPT_LENGTH, environment.collationConnection);
+  return { integer: integerType(false, BIGINT_DIGITS), text };
+}
+
+const SURROGATE = /[\ud800-\udbff]/;
+
+/** Counts characters. A surrogate pair counts as one. */
+function characterCount(text: string): number {
+  let count = text.length;
+  if (!SURROGATE.test(text)) return count;
+  for (let i = 1; i < text.length; i++) {
+    if (text.charCodeAt(i) >>> 10 === 0x37 && text.charCodeAt(i - 1) >>> 10 === 0x36) count--;
+  }
+  return count;
+}
+
+/**
+ * Binds a string literal in the connection's character set. The bytes are used as sent after a character set
+ * introducer, or if they are invalid in the character set. Invalid bytes cause only a warning, because applications
+ * send BLOBs that way.
+ */
+function stringConstant(node: ast.StringLiteral, context: BindContext): ConstantExpression {
+  const { collationConnection } = context.environment;
+  if (node.charset !== undefined) return sentConstant(sentBytes(node), node.charset, context);
+  if (node.national) return sentConstant(sentBytes(node), 'utf8mb3', context);
+  if (node.bytes !== undefined) return sentConstant(node.bytes, connectionCharset(context), context);
+  if (collationConnection.charset === 'utf8mb4' && collationConnection !== textForBytes) {
+    return textConstant(node.value, collationConnection);
+  }
+  return convertedConstant(node, context);
+}
+
+function sentBytes(node: ast.StringLiteral): Uint8Array {
+  return node.bytes ?? Buffer.from(node.value, 'utf8');
+}
+
+function connectionCharset(context: BindContext): string {
+  return String(context.environment.variable('session', 'character_set_connection').value);
+}
+
+function textConstant(value: string, collation: Collation): ConstantExpression {
+  return { kind: 'constant', value, type: textType(characterCount(value), collation) };
+}
+
+function bytesConstant(value: Uint8Array): ConstantExpression {
+  return { kind: 'constant', value, type: { ...fieldTypes.varbinary(value.length), nullable: false } };
+}
+
+const NON_ASCII = /[^\0-\x7f]/;
+
+/** Binds a string literal when the connection's character set is binary or cannot represent all characters. */
+function convertedConstant(node: ast.StringLiteral, context: BindContext): ConstantExpression {
+  const { value } = node;
+  const { collationConnection } = context.environment;
+  if (!NON_ASCII.test(value)) return textConstant(value, collationConnection);
+  const name = connectionCharset(context);
+  if (name === 'binary') return bytesConstant(sentBytes(node));
+  const charset = findCharset(name);
+  if (charset === undefined || charset.canEncode(value)) return textConstant(value, collationConnection);
+  // If no conversion is needed, the bytes are kept as sent, even if they are invalid in the character set.
+  const client = context.environment.variable('session', 'character_set_client').value;
+  if (client === name) return sentConstant(sentBytes(node), name, context);
+  return textConstant(charset.decode(charset.encode(value)) ?? value, collationConnection);
+}
+
+/** The number of bytes that an invalid-string error shows. */
+const SHOWN_BYTES = 3;
+
+function invalidString(charset: Charset, bytes: Uint8Array): SqlError {
+  const from = validPrefixBytes(charset, bytes);
+  const shown = Buffer.from(bytes.subarray(from, from + SHOWN_BYTES));
+  return sqlErrors.invalidCharacterString(charset.name, shown.toString('hex').toUpperCase());
+}
+
+function requiredCharset(name: string): Charset {
+  const charset = findCharset(name);
+  if (charset === undefined) throw sqlErrors.unknownCharacterSet(name);
+  return charset;
+}
+
+/** Decodes the bytes in the given character set. Invalid bytes give a binary string and a warning. */
+function sentConstant(bytes: Uint8Array, charsetName: string, context: BindContext): ConstantExpression {
+  if (charsetName === 'binary') return bytesConstant(bytes);
+  const charset = requiredCharset(charsetName);
+  const text = charset.decode(inWholeUnits(bytes, charset));
+  if (text !== undefined) return textConstant(text, collationOf(charsetName));
+  const { errno, message } = invalidString(charset, bytes);
+  context.warnings.push({ level: 'Warning', errno, message });
+  return { ...bytesConstant(bytes), meantAs: fieldTypes.varchar(bytes.length, collationOf(charsetName)) };
+}
+
+/** Binds _charset x'…'. Throws if the bytes are invalid in that character set. */
+function introducedDigits(bytes: Uint8Array, name: string): ConstantExpression {
+  if (name === 'binary') return bytesConstant(bytes);
+  const charset = requiredCharset(name);
+  const text = charset.decode(inWholeUnits(bytes, charset));
+  if (text === undefined) throw invalidString(charset, bytes);
+  return textConstant(text, collationOf(name));
+}
+
+function temporalConstant(node: ast.TemporalLiteral, context: BindContext): ConstantExpression {
+  const { sqlMode } = context.environment;
+  const wrong = (): Error =>
+    sqlErrors.wrongValue(node.type === 'timestamp' ? 'DATETIME' : node.type.toUpperCase(), node.value);
+  if (node.type === 'time') {
+    const parsed = parseTime(node.value);
+    if (parsed === undefined || parsed.truncated || parsed.outOfRange) throw wrong();
+    return {
+      kind: 'constant',
+      value: parsed.value,
+      type: { ...fieldTypes.time(fractionDigits(node.value)), nullable: false },
+    };
+  }
+  const rules = {
+    zeroDate: !sqlMode.noZeroDate,
+    zeroInDate: !sqlMode.noZeroInDate,
+    invalidDates: sqlMode.allowInvalidDates,
+  };
+  const parsed = parseDateTime(node.value, rules);
+  if (parsed === undefined || parsed.truncated) throw wrong();
+  const { value, fsp } = parsed;
+  const type = node.type === 'date' ? fieldTypes.date() : fieldTypes.datetime(fsp);
+  return { kind: 'constant', value, type: { ...type, nullable: false } };
+}
+
+function fractionDigits(text: string): number {
+  return Math.min(6, /\.(\d*)/.exec(text)?.[1]?.length ?? 0);
+}
+
+function parseDecimal(text: string): Decimal {
+  return Decimal.parse(text) ?? Decimal.zero;
+}
+
+function collationOf(charset: string): Collation {
+  return findCollation(findCharset(charset)?.defaultCollation ?? '') ?? defaultCollation;
+}

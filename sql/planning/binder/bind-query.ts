@@ -1,0 +1,322 @@
+/**
+ * Binds query expressions: WITH, set operations, VALUES, TABLE, and the ORDER BY and LIMIT of a whole query. Other
+ * binder files reach `bindQuery` through the context, which avoids import cycles.
+ */
+
+import { assertNever } from '../../../base/index.ts';
+import {
+  aggregateTypes,
+  castToResultColumn,
+  type Expression,
+  type SqlError,
+  sqlErrors,
+} from '../../../engine/index.ts';
+import type * as ast from '../../../parser/index.ts';
+import { isSameUnion } from '../../../parser/index.ts';
+import { columnOf, isVolatile } from '../plan/expressions.ts';
+import type { CteDefinition, LogicalPlan, PlanColumn, SetOperation, SortItem } from '../plan/logical-plan.ts';
+import { applyPending, keep, limit, oneRow, type PendingApply, project, sort } from '../plan/plan-builders.ts';
+import { columnReferences, containsNode, hasAggregate } from './ast-walk.ts';
+import { bindSortItem } from './bind-aggregate.ts';
+import type { BindContext } from './bind-context.ts';
+import { ExpressionBinder } from './bind-expression.ts';
+import { bindLimit } from './bind-limit.ts';
+import { bindSelect, type QueryTail } from './bind-select.ts';
+import { bindStoredTableQuery } from './bind-table-query.ts';
+import {
+  type Block,
+  type BoundQuery,
+  type CteBinding,
+  type CteScope,
+  type OutputColumn,
+  siblingBlock,
+} from './block.ts';
+import { isMaterializedQuery } from './materialized-derived-table.ts';
+import { roundMaterialized } from './materialized-digits.ts';
+import { checkRecursiveStep, mentionsOf } from './recursive-step.ts';
+import { FromScope, type ScopeColumn } from './scope.ts';
+
+const noTail: QueryTail = { orderBy: [], limit: undefined, locking: [] };
+
+/** Binds a query into `block`, whose `outer` and `ctes` determine what the query may reference. */
+export function bindQuery(context: BindContext, node: ast.QueryExpression, block: Block): BoundQuery {
+  return context.nested(
+    () => {
+      const ctes = node.with === undefined ? block.ctes : bindWith(context, node.with, block);
+      const inner: Block = { ...block, ctes };
+      return bindBody(context, node.body, inner, { orderBy: node.orderBy, limit: node.limit, locking: node.locking });
+    },
+    () => sqlErrors.tooHighLevelOfNestingForSelect(),
+  );
+}
+
+function bindBody(context: BindContext, body: ast.QueryBody, block: Block, tail: QueryTail): BoundQuery {
+  switch (body.kind) {
+    case 'select':
+      return bindSelect(context, block, body, tail);
+    case 'set-operation':
+      checkGlobalOrder(tail.orderBy, sqlErrors.aggregateOrderForUnion);
+      return withTail(context, block, bindSetOperation(context, body, block), tail);
+    case 'values':
+      return withTail(context, block, bindValues(context, body, block), tail);
+    case 'table-query':
+      return bindStoredTableQuery(context, block, body, tail);
+    case 'query':
+      checkGlobalOrder(tail.orderBy, sqlErrors.aggregateOrderNonAggQuery);
+      return withTail(context, block, bindQuery(context, body, branchBlock(block)), tail);
+    default:
+      return assertNever(body);
+  }
+}
+
+/** Returns a block for one branch of a set operation. Its outer references are recorded on the whole operation. */
+function branchBlock(block: Block): Block {
+  return { ...siblingBlock(block, block.ctes), correlated: block.correlated, isBranch: true };
+}
+
+/**
+ * Validates the ORDER BY of a whole query expression, which cannot reference the tables or aggregates of its branches.
+ */
+function checkGlobalOrder(orderBy: readonly ast.OrderItem[], aggregateError: (position: number) => SqlError): void {
+  orderBy.forEach(({ expression }, i) => {
+    const table = columnReferences(expression).find((reference) => reference.table !== undefined)?.table;
+    if (table !== undefined) throw sqlErrors.tablenameNotAllowedHere(table.name, 'global ORDER clause');
+    if (hasAggregate(expression)) throw aggregateError(i + 1);
+    if (containsNode(expression, ({ kind }) => kind === 'match')) throw sqlErrors.tableCantHandleFulltext();
+  });
+}
+
+/** Applies ORDER BY and LIMIT to a query result. Only its output columns are visible. */
+function withTail(context: BindContext, block: Block, bound: BoundQuery, tail: QueryTail): BoundQuery {
+  let plan = bound.plan;
+  const applies: PendingApply[] = [];
+  if (tail.orderBy.length > 0) {
+    const order = outputOrder(context, block, bound.output, tail.orderBy, applies);
+    plan = sort(applyPending(plan, applies), order);
+  }
+  if (tail.limit !== undefined) {
+    const { count, offset } = bindLimit(context, tail.limit);
+    plan = limit(plan, count, offset);
+  }
+  return { plan: applies.length > 0 ? keep(plan, bound.plan.columns) : plan, output: bound.output };
+}
+
+function outputOrder(
+  context: BindContext,
+  block: Block,
+  output: readonly OutputColumn[],
+  orderBy: readonly ast.OrderItem[],
+  applies: PendingApply[],
+): readonly SortItem[] {
+  const relation = { alias: '', database: '' };
+  const columns = output.map(
+    ({ column, name }): ScopeColumn => ({ ...column, name, relation, origin: undefined, hidden: false }),
+  );
+  const scoped: Block = { ...block, scope: FromScope.of(columns, relation) };
+  const binder = new ExpressionBinder({
+    context,
+    block: scoped,
+    clause: 'order clause',
+    applies,
+    fixLiterals: true,
+  });
+  return orderBy.map((node) => {
+    if (node.expression.kind !== 'integer') return bindSortItem(binder, node);
+    if (node.expression.slot >= 0) context.fixedSlots.add(node.expression.slot);
+    const item = output[Number(node.expression.value) - 1];
+    if (item === undefined) throw sqlErrors.badField(String(node.expression.value), 'order clause');
+    return { expression: columnOf(item.column), descending: node.descending };
+  });
+}
+
+/* ------------------------------------------------------------------ VALUES and set operations */
+
+function bindValues(context: BindContext, node: ast.ValuesRows, block: Block): BoundQuery {
+  const applies: PendingApply[] = [];
+  const binder = new ExpressionBinder({ context, block, clause: 'field list', applies, fixLiterals: true });
+  const subqueries: PendingApply[][] = [];
+  const rows = node.rows.map((row) => {
+    const values = binder.bindAll(row);
+    subqueries.push(applies.splice(0));
+    return values;
+  });
+  const width = rows[0]?.length ?? 0;
+  rows.forEach((row, i) => {
+    if (row.length !== width) throw sqlErrors.wrongValueCountOnRow(i + 1);
+  });
+  if (width === 0) throw sqlErrors.tableValueConstructorMustHaveColumns();
+  const columns = Array.from({ length: width }, (_, i): PlanColumn => {
+    const type = aggregateTypes(
+      rows.map((row) => row[i] as Expression),
+      'VALUES',
+      context.resolveOptions,
+    ).type;
+    return { uid: context.nextUid(), type, name: `column_${i}` };
+  });
+  const converted = rows.map((row) =>
+    row.map((value, i) => castToResultColumn(value, (columns[i] as PlanColumn).type)),
+  );
+  const rowQuery = (row: readonly Expression[], i: number): LogicalPlan => {
+    const own = columns.map((column) => ({ ...column, uid: context.nextUid() }));
+    return project(applyPending(oneRow, subqueries[i] ?? []), own, row);
+  };
+  const plan: LogicalPlan = subqueries.every(({ length }) => length === 0)
+    ? { kind: 'values', columns, rows: converted }
+    : { kind: 'set-operation', operator: 'union', all: true, children: converted.map(rowQuery), columns };
+  return { plan, output: columns.map((column) => ({ column, name: column.name, table: '', origin: undefined })) };
+}
+
+/** Flattens a chain of the same set operator into one operand list, so that long UNIONs stay shallow. */
+function operandsOf(node: ast.SetOperation): ast.QueryBody[] {
+  const operands: ast.QueryBody[] = [];
+  let left: ast.QueryBody = node;
+  while (
+    left.kind === 'set-operation' &&
+    left.operator === node.operator &&
+    left.all === node.all &&
+    (node.operator !== 'except' || left === node)
+  ) {
+    operands.push(...(isSameUnion(left.right, node) ? operandsOf(left.right).reverse() : [left.right]));
+    left = left.left;
+  }
+  operands.push(left);
+  return operands.reverse();
+}
+
+/** Drops the ORDER BY of a branch, which has no effect without LIMIT. */
+function inAnyOrder(body: ast.QueryBody): ast.QueryBody {
+  return body.kind === 'query' && body.limit === undefined ? { ...body, orderBy: [] } : body;
+}
+
+function bindSetOperation(context: BindContext, node: ast.SetOperation, block: Block): BoundQuery {
+  const branches = operandsOf(node).map((body) => bindBody(context, inAnyOrder(body), branchBlock(block), noTail));
+  return combine(context, node.operator, node.all, branches);
+}
+
+function combine(
+  context: BindContext,
+  operator: SetOperation['operator'],
+  all: boolean,
+  branches: readonly BoundQuery[],
+): BoundQuery {
+  const first = branches[0] as BoundQuery;
+  const width = first.output.length;
+  if (branches.some((branch) => branch.output.length !== width)) throw sqlErrors.wrongNumberOfColumnsInSelect();
+  const output = first.output.map(({ name }, i): OutputColumn => {
+    const type = aggregateTypes(
+      branches.map((branch) => columnOf((branch.output[i] as OutputColumn).column)),
+      operator.toUpperCase(),
+      context.resolveOptions,
+    ).type;
+    return { column: { uid: context.nextUid(), type, name }, name, table: '', origin: undefined };
+  });
+  const columns = output.map((item) => item.column);
+  const children = branches.map((branch) => convertBranch(context, branch, columns));
+  return { plan: { kind: 'set-operation', operator, all, children, columns }, output };
+}
+
+function convertBranch(context: BindContext, branch: BoundQuery, columns: readonly PlanColumn[]): LogicalPlan {
+  const expressions = branch.output.map(({ column }, i) => {
+    const target = (columns[i] as PlanColumn).type;
+    return castToResultColumn(columnOf(column), target);
+  });
+  const outputs = columns.map((column): PlanColumn => ({ ...column, uid: context.nextUid() }));
+  return project(branch.plan, outputs, expressions);
+}
+
+/* ------------------------------------------------------------------ WITH */
+
+export function bindWith(context: BindContext, clause: ast.WithClause, block: Block): CteScope {
+  const level: CteScope = { parent: block.ctes, tables: new Map() };
+  for (const table of clause.tables) {
+    const key = table.name.name;
+    if (level.tables.has(key)) throw sqlErrors.nonUniqTable(table.name.name);
+    const recursive = clause.recursive && mentionsOf(table.query, key) > 0;
+    const before = context.expansion.namedQueries;
+    const bound = recursive
+      ? bindRecursive(context, table, block, level)
+      : roundMaterialized(context, table.query, context.bindQuery(table.query, cteBlock(block, level)));
+    const binding = { ...cteBinding(table, bound), queries: 1 + context.expansion.namedQueries - before };
+    const isCheap = !recursive && binding.definition.isKept !== true && isOneTable(bound.plan);
+    // Rebinding excludes this WITH clause from the scope, because a later CTE may have the same name as the table that
+    // is read.
+    const another = (): CteBinding =>
+      cteBinding(
+        table,
+        roundMaterialized(context, table.query, context.bindQuery(table.query, cteBlock(block, block.ctes))),
+      );
+    level.tables.set(key, isCheap ? { ...binding, another } : binding);
+  }
+  return level;
+}
+
+function cteBinding(table: ast.CommonTableExpression, bound: BoundQuery): CteBinding {
+  const isKept = isMaterializedQuery(table.query, bound);
+  const definition: CteDefinition = { name: table.name.name, plan: bound.plan, references: 0, isKept };
+  return { definition, output: renamed(bound.output, table) };
+}
+
+/** Returns whether the plan is a deterministic filter or projection of a single table. */
+function isOneTable(plan: LogicalPlan): boolean {
+  if (plan.kind === 'selection') return !plan.conditions.some(isVolatile) && isOneTable(plan.child);
+  if (plan.kind === 'projection') return !plan.expressions.some(isVolatile) && isOneTable(plan.child);
+  return plan.kind === 'data-source';
+}
+
+function cteBlock(block: Block, ctes: CteScope | undefined): Block {
+  return { ...siblingBlock(block, ctes), correlated: block.correlated };
+}
+
+function renamed(output: readonly OutputColumn[], table: ast.CommonTableExpression): readonly OutputColumn[] {
+  if (table.columns.length === 0) return output;
+  if (table.columns.length !== output.length) throw sqlErrors.viewWrongList();
+  return output.map((item, i) => ({ ...item, name: (table.columns[i] as ast.Identifier).name }));
+}
+
+/** Binds a recursive CTE, `seed UNION [ALL] step`. The column types are those of the seed, made nullable. */
+function bindRecursive(
+  context: BindContext,
+  table: ast.CommonTableExpression,
+  block: Block,
+  scope: CteScope,
+): BoundQuery {
+  const name = table.name.name;
+  const body = table.query.body;
+  if (body.kind !== 'set-operation' || body.operator !== 'union') throw sqlErrors.cteRecursiveRequiresUnion(name);
+  const operands = operandsOf(body);
+  const stepAt = operands.findIndex((operand) => mentionsOf(operand, name) > 0);
+  if (stepAt <= 0) throw sqlErrors.cteRecursiveRequiresNonrecursiveFirst(name);
+  for (const operand of operands.slice(stepAt)) checkRecursiveStep(operand, name);
+  const bindAll = (bodies: readonly ast.QueryBody[], ctes: CteScope): BoundQuery => {
+    const bound = bodies.map((operand) => bindBody(context, operand, cteBlock(block, ctes), noTail));
+    return bound.length === 1 ? (bound[0] as BoundQuery) : combine(context, 'union', true, bound);
+  };
+  const seed = bindAll(operands.slice(0, stepAt), scope);
+  const output = renamed(seed.output, table).map((item): OutputColumn => {
+    const type = { ...item.column.type, nullable: true };
+    return { ...item, column: { uid: context.nextUid(), type, name: item.name } };
+  });
+  const columns = output.map((item) => item.column);
+  const working: CteDefinition = { name, plan: undefined, references: 0 };
+  const inner: CteScope = { parent: scope, tables: new Map([[name, { definition: working, output }]]) };
+  const step = bindAll(operands.slice(stepAt), inner);
+  if (step.output.length !== columns.length) throw sqlErrors.wrongNumberOfColumnsInSelect();
+  const plan: LogicalPlan = {
+    kind: 'recursive-cte',
+    seed: convertBranch(context, seed, columns),
+    step: convertBranch(context, step, columns),
+    working,
+    distinct: !body.all,
+    columns,
+  };
+  return withTail(
+    context,
+    block,
+    { plan, output },
+    {
+      orderBy: table.query.orderBy,
+      limit: table.query.limit,
+      locking: [],
+    },
+  );
+}

@@ -1,0 +1,410 @@
+/**
+ * Binds one SELECT query block. The stages follow MySQL's order: FROM, WHERE, grouping, HAVING, windows, QUALIFY, select
+ * list, DISTINCT, ORDER BY, LIMIT. All expressions are bound before the aggregation is built, because the aggregates in them
+ * determine its output.
+ */
+
+import { type Expression, sqlErrors } from '../../../engine/index.ts';
+import type * as ast from '../../../parser/index.ts';
+import { ExpressionIndex } from '../plan/expression-index.ts';
+import { columnOf, columnUids, conjuncts, rewrite, touches } from '../plan/expressions.ts';
+import type { LogicalPlan, PlanColumn, SortItem, WindowPlan } from '../plan/logical-plan.ts';
+import { applyPending, keep, type PendingApply, select } from '../plan/plan-builders.ts';
+import { expressionsOf, mapFrame, mapWindowCall } from '../plan/plan-walk.ts';
+import { bindSortItem } from './bind-aggregate.ts';
+import type { BindContext } from './bind-context.ts';
+import { ExpressionBinder, type ExpressionBinderOptions } from './bind-expression.ts';
+import { bindFrom } from './bind-from.ts';
+import { checkNamedWindows } from './bind-window.ts';
+import type { AggregateCollector, Block, BoundQuery, WindowCollector } from './block.ts';
+import {
+  type BlockExpressions,
+  type PendingRows,
+  partitionApplies,
+  type SelectItem,
+  type SortRequest,
+  splitApplies,
+  usedBy,
+} from './block-expressions.ts';
+import { needingPlace } from './evaluation-order.ts';
+import { outputUids, readsInBranch, withOperands } from './evaluation-steps.ts';
+import { finishSelect } from './finish-select.ts';
+import { groupBlock } from './grouping.ts';
+import { obeyHints } from './optimizer-hints.ts';
+import type { ColumnOrigin } from './scope.ts';
+import { whereConditions } from './where-conditions.ts';
+
+/** Higher than the limit for tables, because a query may select a column many times. */
+const MAX_RESULT_COLUMNS = 65_536;
+
+/** ORDER BY, LIMIT and locking of the query expression around the block. */
+export interface QueryTail {
+  readonly orderBy: readonly ast.OrderItem[];
+  readonly limit: ast.Limit | undefined;
+  readonly locking: readonly ast.LockingClause[];
+}
+
+/** The subqueries, aggregates and windows found in a block's expressions, grouped by the stage that computes them. */
+interface Stages {
+  readonly where: PendingApply[];
+  readonly group: PendingApply[];
+  readonly select: PendingApply[];
+  readonly having: PendingApply[];
+  readonly aggregates: AggregateCollector;
+  readonly windows: WindowCollector;
+}
+
+export function bindSelect(context: BindContext, block: Block, node: ast.Select, tail: QueryTail): BoundQuery {
+  const bound = bindFrom(context, block, node.from, tail.locking);
+  const from = { ...bound, plan: obeyHints(bound.plan, node, context) };
+  block.scope = from.scope;
+  const { leadingSelect } = context;
+  if (node.calcFoundRows && leadingSelect !== undefined && leadingSelect !== node) {
+    throw sqlErrors.cantUseOptionHere('SQL_CALC_FOUND_ROWS');
+  }
+  const stages = newStages(node);
+  const base: ExpressionBinderOptions = { context, block, clause: 'field list', applies: stages.select };
+  let plan = from.plan;
+
+  if (node.where !== undefined) {
+    const binder = new ExpressionBinder({ ...base, clause: 'where clause', applies: stages.where });
+    const conditions = whereConditions(binder.bind(node.where));
+    plan = select(applyPending(plan, stages.where), conditions);
+  }
+
+  const { aggregates, windows } = stages;
+  const clauses = { ...base, aggregates, windows };
+  const items = bindSelectList(block, node, new ExpressionBinder({ ...clauses, fixLiterals: true }));
+  const groupBy = bindGroupBy(context, node, items, { ...clauses, applies: stages.group });
+  if (node.windows.length > 0) checkNamedWindows(windows);
+  const having = bindHaving(node, items, groupBy, { ...clauses, clause: 'having clause', applies: stages.having });
+  const qualify = bindQualify(node, { ...clauses, applies: stages.having });
+  const isAggregated = node.groupBy !== undefined || aggregates.calls.length > 0;
+  block.isUngrouped = !isAggregated && !node.distinct;
+  const requests = bindOrderBy(tail.orderBy, items, { ...clauses, clause: 'order clause' }, isAggregated);
+
+  const anyValues = new Set(requests.flatMap(({ item }) => argumentsOfAnyValue(item.expression)));
+  let stage: BlockExpressions = {
+    items,
+    having,
+    qualify,
+    // The result is a single row, so ORDER BY is dropped.
+    sorts: isAggregated && node.groupBy === undefined ? [] : requests,
+    windows,
+    applies: [...stages.select, ...stages.having],
+  };
+  if (isAggregated) {
+    const inGroups = [...stages.group, ...aggregates.applies];
+    const [before, after] = splitApplies(stage.applies, usedBy(groupBy, inGroups));
+    stage = { ...stage, applies: after };
+    const child = applyPending(plan, [...before, ...inGroups]);
+    const grouping = groupBlock({
+      context,
+      node,
+      child,
+      groupBy,
+      aggregates: aggregates.calls,
+      scope: from.scope,
+      stage,
+    });
+    plan = grouping.plan;
+    stage = { ...rewriteStage(stage, grouping.rewrite), applies: grouping.applies };
+  } else {
+    stage = rewriteStage(stage, withoutGroups);
+  }
+  const filtered = addFilter(context, { plan, applies: stage.applies }, stage.having);
+  const windowed = addWindows(context, filtered.plan, stage.windows, filtered.applies);
+  const distinct = node.distinct && !isDistinctByGroups(node, items, groupBy);
+  const isKept = block.isBranch === true || node.distinct || node.groupBy !== undefined || windows.windows.length > 0;
+  const query = finishSelect(
+    { context, scope: from.scope, distinct, isKept, anyValues, limit: tail.limit, aggregates: aggregates.calls },
+    addFilter(context, windowed, stage.qualify),
+    stage,
+  );
+  const { indexed } = from.scope;
+  if (indexed.length === 0 || isAggregated || node.distinct) return query;
+  const columns = items.map(({ expression }) =>
+    from.scope.columns.find(({ uid }) => expression.kind === 'column' && uid === expression.index),
+  );
+  return { ...query, passed: { indexed, columns } };
+}
+
+function newStages(node: ast.Select): Stages {
+  const named = new Map<string, ast.WindowSpecification>();
+  for (const { name, specification } of node.windows) {
+    if (named.has(name.name.toLowerCase())) throw sqlErrors.windowDuplicateName(name.name);
+    named.set(name.name.toLowerCase(), specification);
+  }
+  return {
+    where: [],
+    group: [],
+    select: [],
+    having: [],
+    aggregates: { calls: [], shared: new ExpressionIndex(), applies: [] },
+    windows: { windows: [], named },
+  };
+}
+
+/** Returns whether DISTINCT is redundant because every GROUP BY expression is selected. */
+function isDistinctByGroups(node: ast.Select, items: readonly SelectItem[], groupBy: readonly Expression[]): boolean {
+  if (node.groupBy === undefined || node.groupBy.rollup || node.groupBy.sets !== undefined) return false;
+  const selected = ExpressionIndex.of(items, (item) => item.expression);
+  return groupBy.every((group) => selected.find([group]) !== undefined);
+}
+
+/* ------------------------------------------------------------------ select list */
+
+function bindSelectList(block: Block, node: ast.Select, binder: ExpressionBinder): readonly SelectItem[] {
+  const items: SelectItem[] = [];
+  for (const [i, item] of node.items.entries()) {
+    block.aliases.comes(node.items, i);
+    const bound =
+      item.kind === 'wildcard'
+        ? expandWildcard(binder.context, block, node, item)
+        : [bindSelectItem(block, item, binder)];
+    const isComputed = item.kind === 'expression' && item.expression.kind !== 'column';
+    for (const { name, expression } of bound) block.aliases.add(name, expression, isComputed);
+    items.push(...bound);
+  }
+  block.aliases.comes([], 0);
+  // Only tables created by earlier versions can lack a visible column. A client would read zero columns as "no result
+  // set".
+  if (items.length === 0) throw sqlErrors.noTablesUsed();
+  if (items.length > MAX_RESULT_COLUMNS) throw sqlErrors.tooManyFields();
+  return items;
+}
+
+function expandWildcard(context: BindContext, block: Block, node: ast.Select, item: ast.SelectWildcard): SelectItem[] {
+  if (node.from.length === 0) throw sqlErrors.noTablesUsed();
+  const columns = block.scope.expand(item.schema?.name, item.table?.name);
+  if (columns === undefined) throw sqlErrors.badTable(item.table?.name ?? '');
+  for (const column of columns) context.needsColumn(column, 'SELECT', true);
+  return columns.map((column) => ({
+    expression: columnOf(column),
+    name: column.name,
+    table: column.relation.alias,
+    origin: column.origin,
+  }));
+}
+
+const MAX_IMPLIED_NAME_BYTES = 255;
+
+/** Returns the name of an unaliased result column: the expression's SQL text, truncated to the maximum name length. */
+function impliedName(text: string): string {
+  if (text.length * 3 <= MAX_IMPLIED_NAME_BYTES) return text;
+  const bytes = Buffer.from(text.slice(0, MAX_IMPLIED_NAME_BYTES + 1), 'utf8');
+  let end = Math.min(bytes.length, MAX_IMPLIED_NAME_BYTES);
+  while (end < bytes.length && ((bytes[end] as number) & 0xc0) === 0x80) end--;
+  return bytes.toString('utf8', 0, end);
+}
+
+/** The information_schema tables that are not implemented as views in MySQL. */
+const TABLES_OF_SERVER =
+  /^(innodb_(?!datafiles|fields|foreign_cols|tablespaces_brief).*|role_.*_grants|(applicable|enabled)_roles|(column|schema|table|user)_privileges|collations|engines|optimizer_trace|plugins|processlist|profiling)$/i;
+
+/**
+ * Columns of information_schema views keep their own spelling in the result, regardless of how the query spells them.
+ */
+function namesItself(origin: ColumnOrigin | undefined): boolean {
+  return origin?.database.toLowerCase() === 'information_schema' && !TABLES_OF_SERVER.test(origin.table);
+}
+
+function bindSelectItem(block: Block, item: ast.SelectExpression, binder: ExpressionBinder): SelectItem {
+  const expression = binder.bind(item.expression);
+  if (item.alias !== undefined && item.alias.name !== item.name) {
+    const { errno, message } = sqlErrors.removedSpaces(item.alias.name, item.name);
+    binder.context.warnings.push({ level: 'Warning', errno, message });
+  }
+  if (item.expression.kind !== 'column') {
+    const name = item.alias === undefined ? impliedName(item.name) : item.name;
+    const { expression: node } = item;
+    const isExtreme = node.kind === 'aggregate' && (node.name === 'min' || node.name === 'max');
+    return { expression, name, table: '', origin: undefined, isExtreme };
+  }
+  const source = block.scope.find(item.expression, 'field list');
+  const isNamed = source !== undefined && item.alias === undefined && namesItself(source.origin);
+  return {
+    expression,
+    name: isNamed ? source.name : item.name,
+    table: source?.relation.alias ?? '',
+    origin: source?.origin,
+  };
+}
+
+/* ------------------------------------------------------------------ GROUP BY, HAVING, ORDER BY */
+
+function ordinalOf(expression: ast.Expression): number | undefined {
+  return expression.kind === 'integer' ? Number(expression.value) : undefined;
+}
+
+function fixSlot(context: BindContext, expression: ast.Expression): void {
+  if ('slot' in expression && expression.slot >= 0) context.fixedSlots.add(expression.slot);
+}
+
+function bindGroupBy(
+  context: BindContext,
+  node: ast.Select,
+  items: readonly SelectItem[],
+  options: ExpressionBinderOptions & Pick<Stages, 'aggregates' | 'windows'>,
+): readonly Expression[] {
+  const clause = 'group statement';
+  const collectors = { aggregates: undefined, windows: undefined };
+  const binder = new ExpressionBinder({ ...options, ...collectors, clause, aliases: 'fallback', fixLiterals: true });
+  const later = new Set([
+    ...options.aggregates.calls.map((call) => call.uid),
+    ...options.windows.windows.flatMap((window) => window.calls.map((call) => call.uid)),
+  ]);
+  return (node.groupBy?.items ?? []).map(({ expression }) => {
+    const ordinal = ordinalOf(expression);
+    if (ordinal !== undefined) fixSlot(context, expression);
+    const bound =
+      ordinal === undefined
+        ? (selectedAmongTwins(options.block, expression) ?? binder.bind(expression))
+        : items[ordinal - 1]?.expression;
+    if (bound === undefined) throw sqlErrors.badField(String(ordinal), clause);
+    if (touches(bound, later)) throw sqlErrors.wrongGroupField(groupName(expression, items));
+    if (expression.kind === 'column' && expression.table === undefined) {
+      options.block.aliases.warnOfAnother(bound, expression.name.name, clause, context.warnings);
+    }
+    return bound;
+  });
+}
+
+/** Resolves a GROUP BY column name that is ambiguous in FROM to the column in the select list. */
+function selectedAmongTwins({ scope, aliases }: Block, expression: ast.Expression): Expression | undefined {
+  if (expression.kind !== 'column' || expression.table !== undefined) return undefined;
+  const { name } = expression.name;
+  return scope.isAmbiguous(name) ? aliases.find(name, 'group statement') : undefined;
+}
+
+function groupName(expression: ast.Expression, items: readonly SelectItem[]): string {
+  if (expression.kind === 'column') return expression.name.name;
+  return items[(ordinalOf(expression) ?? 0) - 1]?.name ?? '';
+}
+
+function bindHaving(
+  node: ast.Select,
+  items: readonly SelectItem[],
+  groupBy: readonly Expression[],
+  options: ExpressionBinderOptions,
+): readonly Expression[] {
+  if (node.having === undefined) return [];
+  const columns = (expressions: readonly Expression[]): Set<number> =>
+    new Set(expressions.flatMap((expression) => (expression.kind === 'column' ? [expression.index] : [])));
+  const having = { grouped: columns(groupBy), selected: columns(items.map((item) => item.expression)) };
+  return conjuncts(new ExpressionBinder({ ...options, having }).bind(node.having));
+}
+
+/** Throws 1221 if neither the select list nor the condition has a window function. */
+function bindQualify(node: ast.Select, options: ExpressionBinderOptions): readonly Expression[] {
+  if (node.qualify === undefined) return [];
+  const binder = new ExpressionBinder({ ...options, clause: 'qualify clause', aliases: 'fallback', fixLiterals: true });
+  const condition = binder.bind(node.qualify);
+  if (options.windows?.windows.length === 0) throw sqlErrors.wrongUsage('QUALIFY', 'a query without window functions');
+  return conjuncts(condition);
+}
+
+function bindOrderBy(
+  orderBy: readonly ast.OrderItem[],
+  items: readonly SelectItem[],
+  options: ExpressionBinderOptions,
+  isAggregated: boolean,
+): readonly SortRequest[] {
+  const binder = new ExpressionBinder({ ...options, aliases: 'fallback', fixLiterals: true });
+  const aliasBinder = new ExpressionBinder({ ...options, aliases: 'first', fixLiterals: true });
+  let positions: ExpressionIndex<number> | undefined;
+  return orderBy.map((node, i) => {
+    const ordinal = ordinalOf(node.expression);
+    if (ordinal !== undefined) {
+      fixSlot(options.context, node.expression);
+      const item = items[ordinal - 1];
+      if (item === undefined) throw sqlErrors.badField(String(ordinal), 'order clause');
+      return { item: { expression: item.expression, descending: node.descending }, position: ordinal - 1 };
+    }
+    const isName = node.expression.kind === 'column';
+    const item = bindSortItem(isName ? aliasBinder : binder, node);
+    const makesGroups = !isAggregated && (options.aggregates?.calls.length ?? 0) > 0;
+    if (makesGroups) throw sqlErrors.aggregateOrderNonAggQuery(i + 1);
+    positions ??= ExpressionIndex.of(items.keys(), (at) => (items[at] as SelectItem).expression);
+    return { item, position: positions.find([item.expression]) };
+  });
+}
+
+/* ------------------------------------------------------------------ after grouping */
+
+/** Returns the columns that appear in the arguments of ANY_VALUE(). */
+function argumentsOfAnyValue(expression: Expression): readonly number[] {
+  if (expression.kind !== 'call') return [];
+  return expression.name === 'any_value' ? [...columnUids(expression)] : expression.args.flatMap(argumentsOfAnyValue);
+}
+
+type Rewrite = (expression: Expression) => Expression;
+
+/** Rewrites an expression of an ungrouped query: ANY_VALUE(x) becomes x, and GROUPING throws 1111. */
+function withoutGroups(expression: Expression): Expression {
+  return rewrite(expression, (node) => {
+    if (node.kind !== 'call') return undefined;
+    if (node.name === 'grouping') throw sqlErrors.invalidGroupFuncUse();
+    return node.name === 'any_value' ? withoutGroups(node.args[0] as Expression) : undefined;
+  });
+}
+
+function rewriteStage(stage: BlockExpressions, over: Rewrite): BlockExpressions {
+  const sortItem = ({ expression, descending }: SortItem): SortItem => ({ expression: over(expression), descending });
+  return {
+    items: stage.items.map((item) => ({ ...item, expression: over(item.expression) })),
+    having: stage.having.map(over),
+    qualify: stage.qualify.map(over),
+    sorts: stage.sorts.map(({ item, position }) => ({ item: sortItem(item), position })),
+    windows: {
+      named: stage.windows.named,
+      windows: stage.windows.windows.map((window) => ({
+        ...window,
+        partitionBy: window.partitionBy.map(over),
+        orderBy: window.orderBy.map(sortItem),
+        frame: mapFrame(window.frame, over),
+        calls: window.calls.map(({ uid, descriptor }) => ({ uid, descriptor: mapWindowCall(descriptor, over) })),
+      })),
+    },
+    applies: stage.applies,
+  };
+}
+
+/** Returns the plan with the conditions of HAVING or QUALIFY, and the subqueries that are still to be applied. */
+function addFilter(context: BindContext, rows: PendingRows, conditions: readonly Expression[]): PendingRows {
+  if (conditions.length === 0) return rows;
+  const { plan: child, applies } = rows;
+  const [used, others] = splitApplies(applies, usedBy(conditions, []));
+  const plan = select(applyPending(child, used), conditions);
+  const placed = outputUids(needingPlace(context, used, conditions).keys());
+  if (!withOperands(conditions, used).some((condition) => readsInBranch(condition, placed)))
+    return { plan, applies: others };
+  // A row can pass without a result for an aliased subquery, so the select list runs that again.
+  return { plan: keep(plan, child.columns), applies };
+}
+
+/** Adds each window above the subqueries that its expressions read. */
+function addWindows(
+  context: BindContext,
+  child: LogicalPlan,
+  { windows }: WindowCollector,
+  applies: readonly PendingApply[],
+): PendingRows {
+  if (windows.length === 0) return { plan: child, applies };
+  const placed = needingPlace(context, applies, []);
+  const computed = new Set(windows.flatMap(({ calls }) => calls.map(({ uid }) => uid)));
+  const [early, others] = partitionApplies(applies, (pending) => placed.has(pending), computed);
+  let plan = applyPending(child, early);
+  let pending = others;
+  for (const window of windows) {
+    const output = window.calls.map(
+      ({ uid, descriptor }): PlanColumn => ({ uid, type: descriptor.type, name: descriptor.name }),
+    );
+    const node: WindowPlan = { kind: 'window', child: plan, columns: [], ...window };
+    const [used, rest] = splitApplies(pending, usedBy(expressionsOf(node), []));
+    const input = applyPending(plan, used);
+    plan = { ...node, child: input, columns: [...input.columns, ...output] };
+    pending = rest;
+  }
+  return { plan, applies: pending };
+}

@@ -1,0 +1,146 @@
+/**
+ * Binds calls of stored functions and LOAD_FILE(). Expression evaluation is synchronous, but a stored function may run
+ * statements that wait, so a call is planned like a subquery. It runs where it stands in its expression and
+ * passes its result in a column. A DETERMINISTIC function of constants runs once per statement instead if that cannot be
+ * observed, or if it is part of a condition, where MySQL also takes it for a constant.
+ */
+
+import {
+  defaultCollation,
+  type Expression,
+  type FieldType,
+  findCollation,
+  functionTraits,
+  isPure,
+  sqlErrors,
+} from '../../../engine/index.ts';
+import type * as ast from '../../../parser/index.ts';
+import { KEYWORD_FUNCTIONS } from '../../../parser/index.ts';
+import { routinePrivilege } from '../../schema/privilege/program-privileges.ts';
+import type { ProgramInfo } from '../../statement/program-info.ts';
+import { columnOf, columnUids, sameExpression } from '../plan/expressions.ts';
+import type { PlanColumn, StoredCall, WaitingFunction } from '../plan/logical-plan.ts';
+import type { BindContext } from './bind-context.ts';
+import type { ExpressionBinder } from './bind-expression.ts';
+import { columnType } from './column-type.ts';
+import { type FunctionEffects, functionEffects } from './function-effects.ts';
+import { parsedProgram } from './parsed-program.ts';
+import { variableOf } from './subquery-effects.ts';
+
+/**
+ * Resolves a type declared in a stored program. Strings default to the database collation at the time the program was
+ * created.
+ */
+export function declaredType(
+  name: string,
+  type: ast.DataType,
+  { databaseCollation }: Pick<ProgramInfo, 'databaseCollation'>,
+): FieldType {
+  const collation = findCollation(databaseCollation) ?? defaultCollation;
+  return { ...columnType(name, type, { collation, byLanguage: true }), nullable: true };
+}
+
+function returnedType(program: ProgramInfo): FieldType {
+  const { definition } = parsedProgram(program).statement;
+  if (definition.kind !== 'routine' || definition.returns === undefined)
+    throw new Error('stored function has no RETURNS clause');
+  return declaredType(program.name, definition.returns, program);
+}
+
+/** Throws 1046, 1305 and 1318. */
+export function bindStoredCall(binder: ExpressionBinder, node: ast.FunctionCall): Expression {
+  const { context } = binder;
+  const { catalog, currentDatabase, needs } = context.environment;
+  const database = node.schema?.name ?? currentDatabase;
+  if (database === null) throw sqlErrors.noDb();
+  const name = `${database}.${node.name}`;
+  const program = catalog.program('function', database, node.name);
+  needs.push(routinePrivilege({ type: 'function', database, name: node.name }, 'EXECUTE', program));
+  if (program === undefined) {
+    const isKeyword = KEYWORD_FUNCTIONS.has(node.name.toUpperCase());
+    throw isKeyword ? sqlErrors.funcInexistentNameCollision(name) : sqlErrors.spDoesNotExist('FUNCTION', name);
+  }
+  const { definition } = parsedProgram(program).statement;
+  const expected = definition.kind === 'routine' ? definition.parameters.length : 0;
+  if (node.args.length !== expected) {
+    throw sqlErrors.spWrongNoOfArgs('FUNCTION', name, expected, node.args.length);
+  }
+  const args = binder.with({ fixLiterals: true }).bindAll(node.args);
+  const effects = functionEffects(program, catalog);
+  context.hasStoredCalls = true;
+  return bindAnswer(binder, program, {
+    name: node.name,
+    args,
+    type: returnedType(program),
+    isForEachRow: program.routine?.isDeterministic !== true || !mayRunInAdvance(binder, effects),
+    hasEffects: effects.hasEffects,
+  });
+}
+
+function mayRunInAdvance(binder: ExpressionBinder, { hasEffects, signals, readsTables }: FunctionEffects): boolean {
+  if (!binder.mayBeSkipped) return true;
+  // Outside a condition, a function that reads tables must see the rows that the statement has written.
+  return !hasEffects && !signals && (binder.isCondition || !readsTables);
+}
+
+/** Returns whether an argument has the same value throughout the statement. */
+function isFixed(context: BindContext, argument: Expression): boolean {
+  if (argument.kind !== 'call') return argument.kind !== 'column';
+  const variable = variableOf(argument);
+  if (variable !== undefined) return !context.assignsVariable(variable);
+  return functionTraits(argument.name).volatility !== 'volatile' && argument.args.every((arg) => isFixed(context, arg));
+}
+
+/**
+ * Binds LOAD_FILE(name). Where no Apply operator is available, as in the rows of an INSERT, a call with varying
+ * arguments stays in the expression and suspends the statement.
+ */
+export function bindLoadFile(binder: ExpressionBinder, node: ast.FunctionCall): Expression {
+  const call = binder.call(node.name, binder.with({ fixLiterals: true }).bindAll(node.args));
+  if (call.kind !== 'call') return call;
+  const { name, args, type } = call;
+  const isSteady = args.every((arg) => isPure(arg) && columnUids(arg).size === 0);
+  if (binder.callsOnce && !isSteady) return call;
+  return bindAnswer(binder, 'load_file', { name, args, type, isForEachRow: false, hasEffects: false });
+}
+
+interface BoundCall {
+  readonly name: string;
+  readonly args: readonly Expression[];
+  readonly type: FieldType;
+  /** The function is called for each row even if its arguments are constant. */
+  readonly isForEachRow: boolean;
+  readonly hasEffects: boolean;
+}
+
+function bindAnswer(binder: ExpressionBinder, program: WaitingFunction, call: BoundCall): Expression {
+  const { context } = binder;
+  const { name, args, type, isForEachRow, hasEffects } = call;
+  const selected = selectedCall(binder, program, args);
+  if (selected !== undefined) return selected;
+  const answer: PlanColumn = { uid: context.nextUid(), type, name };
+  const plan: StoredCall = { kind: 'stored-call', columns: [answer], program, hasEffects, args };
+  if (!isForEachRow && args.every((arg) => isFixed(context, arg))) {
+    const slot = context.nextSlot();
+    const defersErrors = binder.mayBeSkipped;
+    context.initialSubqueries.push({ slot, mode: 'scalar', plan, defersErrors });
+    return { kind: 'parameter', index: slot, type, origin: 'subquery', mayFail: defersErrors };
+  }
+  const output: PlanColumn = { ...answer, uid: context.nextUid() };
+  binder.applies.push({ mode: { kind: 'scalar' }, plan, output: [output] });
+  if (binder.clause === 'field list') binder.block.calls.push({ call: plan, column: output });
+  return columnOf(output);
+}
+
+/** Reuses a call from the select list if GROUP BY or ORDER BY repeats it. */
+function selectedCall(
+  { block, clause }: ExpressionBinder,
+  program: WaitingFunction,
+  args: readonly Expression[],
+): Expression | undefined {
+  if (clause !== 'group statement' && clause !== 'order clause') return undefined;
+  const found = block.calls.find(
+    ({ call }) => call.program === program && call.args.every((arg, i) => sameExpression(arg, args[i] as Expression)),
+  );
+  return found && columnOf(found.column);
+}

@@ -1,0 +1,195 @@
+/**
+ * Binds subqueries in expressions. An uncorrelated subquery becomes an "initial subquery": it runs once before the main
+ * plan, which reads its result as a parameter. A correlated one becomes an Apply operator, which runs it for each outer
+ * row. The expression then reads that operator's output column.
+ */
+
+import type { FieldType, ParameterExpression } from '../../../engine/index.ts';
+import { booleanType, type Expression, sqlErrors } from '../../../engine/index.ts';
+import type * as ast from '../../../parser/index.ts';
+import { columnOf } from '../plan/expressions.ts';
+import type { ApplyMode, LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
+import { project } from '../plan/plan-builders.ts';
+import { hasSideEffects } from '../plan/plan-walk.ts';
+import type { ExpressionBinder } from './bind-expression.ts';
+import { type Block, type BoundQuery, newBlock } from './block.ts';
+import { compareItems, rowItems } from './compare-rows.ts';
+import { callsStoredFunction, mayFail, readsTable, usesAssignedVariable } from './subquery-effects.ts';
+
+interface Subquery extends BoundQuery {
+  /** True if it references the outer row, or if running it once in advance could be observed. */
+  readonly isCorrelated: boolean;
+}
+
+/** Binds a subquery nested in the binder's block, and determines whether it is correlated. */
+function bindBelow(binder: ExpressionBinder, query: ast.QueryExpression): Subquery {
+  const { context, block } = binder;
+  const inner: Block = { ...newBlock(block, block.ctes), enclosing: binder };
+  const bound = context.bindQuery(query, inner);
+  const { plan } = bound;
+  const isCorrelated =
+    inner.correlated.size > 0 ||
+    hasSideEffects(plan) ||
+    (context.growingTable !== undefined && readsTable(plan, context.growingTable.id)) ||
+    usesAssignedVariable(context, plan) ||
+    (binder.mayBeSkipped && callsStoredFunction(plan));
+  return { ...bound, isCorrelated };
+}
+
+/** Plans a subquery that runs once before the main plan, and returns the parameter for its result. */
+function initial(
+  binder: ExpressionBinder,
+  mode: 'scalar' | 'exists',
+  plan: LogicalPlan,
+  type: FieldType,
+): ParameterExpression {
+  const slot = binder.context.nextSlot();
+  const defersErrors = binder.mayBeSkipped && mayFail(plan, mode);
+  binder.context.initialSubqueries.push({ slot, mode, plan, defersErrors });
+  return { kind: 'parameter', index: slot, type, mayFail: defersErrors };
+}
+
+function apply(binder: ExpressionBinder, mode: ApplyMode, query: Subquery, output: readonly PlanColumn[]): void {
+  binder.applies.push({ mode, plan: query.plan, output });
+}
+
+function nullable(column: PlanColumn, uid: number): PlanColumn {
+  return { ...column, uid, type: { ...column.type, nullable: true } };
+}
+
+function valueColumn(column: PlanColumn): Expression {
+  return { ...columnOf(column), coercibility: column.coercibility };
+}
+
+export function bindScalarSubquery(binder: ExpressionBinder, node: ast.QueryExpression): Expression {
+  const query = bindBelow(binder, node);
+  if (query.output.length !== 1) throw sqlErrors.operandColumns(1);
+  const value = scalarColumns(binder, query)[0] as Expression;
+  const isNullable = !isAlwaysThere(node) || query.output[0]?.column.type.nullable !== false;
+  return isNullable ? value : { ...value, type: { ...value.type, nullable: false } };
+}
+
+/** Returns whether the query always returns one row, because it has no tables or conditions. */
+function isAlwaysThere({ body, limit }: ast.QueryExpression): boolean {
+  if (body.kind !== 'select' || limit !== undefined) return false;
+  const { from, where, having, groupBy, qualify } = body;
+  return from.length === 0 && [where, having, groupBy, qualify].every((clause) => clause === undefined);
+}
+
+/** Binds a subquery that is a row operand of a comparison. */
+function bindRowSubquery(binder: ExpressionBinder, node: ast.QueryExpression): Expression[] {
+  return scalarColumns(binder, bindBelow(binder, node));
+}
+
+function scalarColumns(binder: ExpressionBinder, query: Subquery): Expression[] {
+  const { context } = binder;
+  const only = query.output[0]?.column;
+  if (!query.isCorrelated && query.output.length === 1 && only !== undefined) {
+    const value = initial(binder, 'scalar', query.plan, { ...only.type, nullable: true });
+    return [{ ...value, origin: 'subquery', coercibility: only.coercibility }];
+  }
+  const output = query.output.map(({ column }) => nullable(column, context.nextUid()));
+  if (output.length === 1) {
+    apply(binder, { kind: 'scalar' }, query, output);
+    return output.map(valueColumn);
+  }
+  const row = project(
+    query.plan,
+    output,
+    query.output.map(({ column }) => columnOf(column)),
+  );
+  const plan: LogicalPlan = { kind: 'max-one-row', child: row, columns: row.columns };
+  binder.applies.push({ mode: { kind: 'join', outer: true, conditions: [] }, plan, output });
+  return output.map(valueColumn);
+}
+
+function predicateOf(column: PlanColumn): Expression {
+  return { ...columnOf(column), isPredicate: true };
+}
+
+export function bindExists(binder: ExpressionBinder, node: ast.QueryExpression): Expression {
+  const { context } = binder;
+  const query = bindBelow(binder, withoutOrder(withoutBareStar(node)));
+  const type = booleanType();
+  if (!query.isCorrelated) return { ...initial(binder, 'exists', query.plan, type), isPredicate: true };
+  const output: PlanColumn = { uid: context.nextUid(), type, name: 'exists' };
+  apply(binder, { kind: 'exists' }, query, [output]);
+  return predicateOf(output);
+}
+
+/**
+ * Drops ORDER BY from a DISTINCT subquery whose order is irrelevant, so that ordering by an unselected column is not an
+ * error.
+ */
+function withoutOrder(node: ast.QueryExpression): ast.QueryExpression {
+  const { body, limit } = node;
+  return body.kind === 'select' && body.distinct && limit === undefined ? { ...node, orderBy: [] } : node;
+}
+
+/** Allows EXISTS (SELECT *) without tables, because EXISTS ignores the select list. */
+function withoutBareStar(node: ast.QueryExpression): ast.QueryExpression {
+  const { body } = node;
+  if (body.kind !== 'select' || body.from.length > 0) return node;
+  const { start, end } = body;
+  const anything: ast.SelectItem = {
+    kind: 'expression',
+    expression: { kind: 'null', start, end },
+    alias: undefined,
+    name: '',
+  };
+  const items = body.items.map((item) => (item.kind === 'wildcard' && item.table === undefined ? anything : item));
+  return { ...node, body: { ...body, items } };
+}
+
+export function bindInSubquery(binder: ExpressionBinder, node: ast.InSubquery): Expression {
+  return quantified(binder, node.operand, node.query, '=', 'any');
+}
+
+export function bindQuantified(binder: ExpressionBinder, node: ast.QuantifiedComparison): Expression {
+  return quantified(binder, node.left, node.query, node.operator, node.quantifier);
+}
+
+const opposite: Readonly<Record<ast.ComparisonOperator, ast.ComparisonOperator>> = {
+  '=': '<>',
+  '<>': '=',
+  '<=>': '<>',
+  '<': '>=',
+  '<=': '>',
+  '>': '<=',
+  '>=': '<',
+};
+
+function quantified(
+  binder: ExpressionBinder,
+  operand: ast.Expression,
+  queryNode: ast.QueryExpression,
+  operator: ast.ComparisonOperator,
+  quantifier: 'any' | 'all',
+): Expression {
+  const left = bindOperand(binder, operand);
+  const comparesRows = operator === (quantifier === 'any' ? '=' : '<>');
+  if (left.length > 1 && !comparesRows) throw sqlErrors.operandColumns(1);
+  const query = bindBelow(binder, withoutOrder(queryNode));
+  if (query.output.length !== left.length) throw sqlErrors.operandColumns(left.length);
+  const right = query.output.map(({ column }) => valueColumn(column));
+  // x < ALL (q) is NOT (x >= ANY (q)).
+  const isAll = quantifier === 'all';
+  const comparison = compareItems(binder, isAll ? opposite[operator] : operator, left, right);
+  const output: PlanColumn = {
+    uid: binder.context.nextUid(),
+    type: { ...booleanType(), nullable: true },
+    name: quantifier,
+  };
+  apply(binder, { kind: 'quantified', comparison }, query, [output]);
+  return isAll ? binder.call('not', [columnOf(output)]) : predicateOf(output);
+}
+
+/** Binds an operand to a list of items. It may be a (nested) row constructor, a row subquery or a single value. */
+export function bindOperand(binder: ExpressionBinder, node: ast.Expression): Expression[] {
+  const items = rowItems(node);
+  if (items !== undefined) {
+    return items.flatMap((item) => (item.kind === 'row' ? bindOperand(binder, item) : [binder.bind(item)]));
+  }
+  if (node.kind === 'subquery') return bindRowSubquery(binder, node.query);
+  return [binder.bind(node)];
+}

@@ -1,0 +1,426 @@
+/**
+ * Binds UPDATE and DELETE. The rows to change come from an ordinary query plan, which outputs the columns of each
+ * target table (with its hidden row id) and then any other columns that the assignments need. Target rows are locked as
+ * they are read.
+ */
+
+import type { Steps } from '../../../base/index.ts';
+import { type Expression, sqlErrors, type TableInfo } from '../../../engine/index.ts';
+import type * as ast from '../../../parser/index.ts';
+import { partitionFunction } from '../../schema/partition/partition-function.ts';
+import { needColumn } from '../../statement/required-privileges.ts';
+import { Resolver } from '../optimizer/resolve.ts';
+import { isExecutionConstant, touches, uidsOf } from '../plan/expressions.ts';
+import type { DataSource, LogicalPlan, PlanColumn, RowLock, SortItem } from '../plan/logical-plan.ts';
+import { applyPending, keep, limit, type PendingApply, select, sort } from '../plan/plan-builders.ts';
+import { mapChildren } from '../plan/plan-walk.ts';
+import { bindSortItem } from './bind-aggregate.ts';
+import type { BindContext, PlanEnvironment } from './bind-context.ts';
+import { ExpressionBinder, type ExpressionBinderOptions } from './bind-expression.ts';
+import { bindFrom } from './bind-from.ts';
+import { defaultsOf } from './bind-insert.ts';
+import { bindLimit } from './bind-limit.ts';
+import { bindWith } from './bind-query.ts';
+import { type Block, newBlock } from './block.ts';
+import {
+  changingWith,
+  columnIn,
+  type MergedView,
+  tablesOf,
+  type ViewCheck,
+  viewChecks,
+  type WrittenColumn,
+} from './merged-view.ts';
+import { obeyHints } from './optimizer-hints.ts';
+import { valueFor } from './parameter-types.ts';
+import { newBindContext, type PreparedPlan, planLogical } from './prepare-query.ts';
+import { updateValue } from './row-subquery.ts';
+import { checkSafeUpdate } from './safe-updates.ts';
+import { displayName, type FromScope, type Relation, type ScopeColumn } from './scope.ts';
+import { checkTargetNotRead, firstNamed } from './target-in-subquery.ts';
+import { whereConditions } from './where-conditions.ts';
+
+/** A target table, with the positions of its columns in the plan's output. */
+export interface BoundTarget {
+  readonly database: string;
+  readonly table: TableInfo;
+  readonly alias: string;
+  /** Position of each table column, by offset. */
+  readonly positions: readonly number[];
+  /** The position of the hidden row id, or -1 if the primary key is the handle. */
+  readonly rowIdPosition: number;
+  /** The WITH CHECK OPTION conditions of the views that are written through. */
+  readonly viewChecks?: readonly ViewCheck[] | undefined;
+  /** The partitions named in a PARTITION clause. Rows must belong to one of them. */
+  readonly partitions?: readonly number[] | undefined;
+}
+
+export interface BoundUpdateAssignment {
+  readonly target: number;
+  readonly offset: number;
+  /** Evaluated on the plan's output row. Undefined means the column's default. */
+  readonly value: Expression | undefined;
+}
+
+export interface BoundWrite {
+  readonly targets: readonly BoundTarget[];
+  readonly plan: PreparedPlan;
+  readonly ignore: boolean;
+  readonly context: BindContext;
+}
+
+/** The targets are in the order of FROM. */
+export interface BoundUpdate extends BoundWrite {
+  readonly assignments: readonly BoundUpdateAssignment[];
+}
+
+interface Source {
+  readonly context: BindContext;
+  readonly block: Block;
+  readonly plan: LogicalPlan;
+  /** The tables that FROM names directly, excluding those inside derived tables. */
+  readonly tables: ReadonlyMap<Relation, DataSource>;
+  /** The updatable views in FROM. */
+  readonly views: ReadonlyMap<Relation, MergedView>;
+  readonly binder: ExpressionBinder;
+  readonly applies: PendingApply[];
+}
+
+interface WriteNode {
+  readonly hints: readonly ast.Hint[];
+  readonly with: ast.WithClause | undefined;
+  readonly where: ast.Expression | undefined;
+  readonly orderBy: readonly ast.OrderItem[];
+  readonly limit: ast.Limit | undefined;
+  /** The targets of a multi-table DELETE. */
+  readonly targets?: readonly ast.TableName[] | undefined;
+}
+
+function hasFullJoin(reference: ast.TableReference): boolean {
+  return (
+    reference.kind === 'join' && (reference.type === 'full' || [reference.left, reference.right].some(hasFullJoin))
+  );
+}
+
+function bindSource(environment: PlanEnvironment, node: WriteNode, tables: readonly ast.TableReference[]): Source {
+  if (tables.some(hasFullJoin)) throw sqlErrors.notSupportedYet('FULL OUTER JOIN in UPDATE and DELETE');
+  const context = newBindContext(environment);
+  context.isWrite = true;
+  context.write = node;
+  const outer = newBlock(undefined, undefined);
+  const ctes = node.with === undefined ? undefined : bindWith(context, node.with, outer);
+  const block = newBlock(undefined, ctes);
+  const views = new Map<Relation, MergedView>();
+  context.mergedViews = views;
+  const bound = bindFrom(context, block, tables);
+  // A write always reads the row store.
+  const hints = node.hints.filter(({ name }) => name !== 'READ_FROM_STORAGE');
+  const from = { ...bound, plan: obeyHints(bound.plan, { hints }, context) };
+  context.mergedViews = undefined;
+  block.scope = from.scope;
+  for (const target of node.targets ?? []) context.needsDelete(targetRelation(from.scope, target).guarded);
+  const written = tablesOf(from.plan, from.scope);
+  const applies: PendingApply[] = [];
+  const options: ExpressionBinderOptions = { context, block, clause: 'where clause', applies };
+  let { plan } = from;
+  if (node.where !== undefined) {
+    const conditions = whereConditions(new ExpressionBinder(options).bind(node.where));
+    plan = filter(applyPending(plan, applies), conditions, [...written.values()]);
+  }
+  const later: PendingApply[] = [];
+  const binder = new ExpressionBinder({ ...options, clause: 'field list', applies: later });
+  return { context, block, plan, tables: written, views, binder, applies: later };
+}
+
+/**
+ * Builds the WHERE filter. Conversion failures are errors in DML, so the order of conditions matters. As in MySQL,
+ * columns are compared with constants first, and in a join, string columns are converted to numbers only for rows that the
+ * join produces.
+ */
+function filter(plan: LogicalPlan, conditions: readonly Expression[], tables: readonly DataSource[]): LogicalPlan {
+  const uids = tables.map((table) => uidsOf(table.columns));
+  const isLate = (condition: Expression): boolean =>
+    tables.length > 1 && readsTextAsNumber(condition) && uids.filter((own) => touches(condition, own)).length === 1;
+  const early = conditions.filter((condition) => !isLate(condition));
+  const filtered = select(plan, [...early.filter(isKeyComparison), ...early.filter((item) => !isKeyComparison(item))]);
+  const late = conditions.filter(isLate);
+  if (late.length === 0) return filtered;
+  return { kind: 'selection', child: filtered, columns: filtered.columns, conditions: late, isFixed: true };
+}
+
+function isKeyComparison(condition: Expression): boolean {
+  if (condition.kind !== 'call' || condition.name !== '=') return false;
+  const [left, right] = condition.args;
+  return (left?.kind === 'column' && right?.kind !== 'column') || (right?.kind === 'column' && left?.kind !== 'column');
+}
+
+function readsTextAsNumber(expression: Expression): boolean {
+  if (expression.kind !== 'call' || isExecutionConstant(expression)) return false;
+  const { type, args } = expression;
+  const isNumber = type.class === 'real' || type.class === 'decimal' || type.class === 'int';
+  const isText = args[0]?.type.class === 'string' || args[0]?.type.class === 'bytes';
+  if (isNumber && isText && (expression.name === 'cast' || expression.name === 'to decimal')) return true;
+  return args.some(readsTextAsNumber);
+}
+
+function withOrder(source: Source, node: WriteNode, plan: LogicalPlan): LogicalPlan {
+  const applies: PendingApply[] = [];
+  const binder = source.binder.with({ clause: 'order clause', applies });
+  const items: SortItem[] = node.orderBy.map((item) => bindSortItem(binder, item));
+  let ordered = sort(applyPending(plan, applies), items);
+  if (node.limit !== undefined) {
+    const { count, offset } = bindLimit(source.context, node.limit);
+    ordered = limit(ordered, count, offset);
+  }
+  return ordered;
+}
+
+const DELETE_LOCK: RowLock = { kind: 'update', wait: 'wait' };
+const UPDATE_LOCK: RowLock = { ...DELETE_LOCK, isSemiConsistent: true };
+
+function lockTargets(plan: LogicalPlan, targets: ReadonlySet<LogicalPlan>, lock: RowLock): LogicalPlan {
+  if (plan.kind === 'data-source') return targets.has(plan) ? { ...plan, lock } : plan;
+  return mapChildren(plan, (child) => lockTargets(child, targets, lock));
+}
+
+/**
+ * Plans the query with locked targets. It outputs the target columns for which `isWanted` is true and those that the
+ * assignments need, each once.
+ */
+function* finish(
+  source: Source,
+  plan: LogicalPlan,
+  targets: readonly DataSource[],
+  isWanted: (target: DataSource, offset: number) => boolean,
+  reads: readonly number[],
+  lock: RowLock,
+): Steps<{ readonly prepared: PreparedPlan; readonly columns: readonly PlanColumn[] }> {
+  const available = new Map(plan.columns.map((column) => [column.uid, column]));
+  const wanted = new Map<number, PlanColumn>();
+  const want = (uid: number): void => {
+    const column = available.get(uid);
+    if (column !== undefined) wanted.set(uid, column);
+  };
+  for (const target of targets) {
+    for (const [i, column] of target.columns.entries()) if (isWanted(target, target.offsets[i] ?? -1)) want(column.uid);
+  }
+  for (const uid of reads) want(uid);
+  const locked = lockTargets(plan, new Set<LogicalPlan>(targets), lock);
+  const prepared = yield* planLogical(keep(locked, [...wanted.values()]), source.context);
+  return { prepared, columns: prepared.plan.columns };
+}
+
+function targetOf(target: DataSource, columns: readonly PlanColumn[]): BoundTarget {
+  const at = (uid: number | undefined): number => columns.findIndex((column) => column.uid === uid);
+  const uidOf = new Map(target.offsets.map((offset, i) => [offset, target.columns[i]?.uid]));
+  return {
+    database: target.database,
+    table: target.table,
+    alias: target.alias,
+    positions: target.table.columns.map((column) => at(uidOf.get(column.offset))),
+    rowIdPosition: at(uidOf.get(-1)),
+    partitions: target.partitions,
+  };
+}
+
+/* ------------------------------------------------------------------ UPDATE */
+
+export function* bindUpdateStatement(node: ast.Update, environment: PlanEnvironment): Steps<BoundUpdate> {
+  const isSingle = node.tables.length === 1 && node.tables[0]?.kind === 'table';
+  if (!isSingle && node.limit !== undefined) throw sqlErrors.wrongUsage('UPDATE', 'LIMIT');
+  if (!isSingle && node.orderBy.length > 0) throw sqlErrors.wrongUsage('UPDATE', 'ORDER BY');
+  const source = bindSource(environment, node, node.tables);
+  const targets: DataSource[] = [];
+  const tableIds = sourceTables(source).map(({ table }) => table.id);
+  const assigned = new Set<number>();
+  const reads: number[] = [];
+  const assignments = node.assignments.map((assignment) => {
+    const column = source.block.scope.find(assignment.column, 'field list');
+    if (column === undefined) throw sqlErrors.badField(displayName(assignment.column), 'field list');
+    source.context.needsColumn(column, 'UPDATE');
+    const { target, offset } = writtenColumn(source, column);
+    if (!targets.includes(target)) targets.push(target);
+    const info = target.table.columns[offset];
+    const isDefault = assignment.value.kind === 'default' && assignment.value.column === undefined;
+    if (info?.generated !== undefined && !isDefault) {
+      throw sqlErrors.nonDefaultValueForGeneratedColumn(info.name, target.table.name);
+    }
+    const applies: PendingApply[] = [];
+    const binder = source.binder.with({ special: defaultsOf(source.context, target), applies });
+    const given = isDefault ? undefined : valueFor(source.context, info?.type, binder.bindValue(assignment.value));
+    const bound = given && updateValue(source.context, given, applies, assigned, tableIds);
+    source.applies.push(...(bound?.applies ?? []));
+    reads.push(...(bound?.reads ?? []));
+    if (isSingle) assigned.add(column.uid);
+    return { target, offset, value: bound?.value };
+  });
+  checkKeysOfTwins(targets, assignments);
+  checkJoinViews(source, targets);
+  const order = sourceTables(source);
+  targets.sort((a, b) => order.indexOf(a) - order.indexOf(b));
+  const read = [node.where, node.assignments, node.orderBy];
+  checkTargetNotRead(read, { operation: 'UPDATE', named: firstNamed(node.tables), targets }, environment);
+  checkSafeUpdate(source.context, source.plan, targets, node.limit !== undefined);
+  const plan = withOrder(source, node, applyPending(source.plan, source.applies));
+  const { prepared, columns } = yield* finish(source, plan, targets, () => true, reads, UPDATE_LOCK);
+  const resolver = new Resolver(columns, new Map());
+  return {
+    targets: targets.map((target) => ({
+      ...targetOf(target, columns),
+      viewChecks: checksOf(source, target, assignments),
+    })),
+    plan: prepared,
+    ignore: node.ignore,
+    context: source.context,
+    assignments: assignments.map(({ target, offset, value }) => ({
+      target: targets.indexOf(target),
+      offset,
+      value: value === undefined ? undefined : resolver.expression(value),
+    })),
+  };
+}
+
+/** Returns the tables that FROM names, directly or through updatable views. */
+function sourceTables({ tables, views }: Source): readonly DataSource[] {
+  return [...tables.values(), ...[...views.values()].flatMap((view) => view.tables)];
+}
+
+/**
+ * Resolves an assigned column to its base table. Throws 1288 if the target is not updatable, and 1348 for a computed
+ * view column.
+ */
+function writtenColumn({ tables, views }: Source, column: ScopeColumn): WrittenColumn {
+  const table = tables.get(column.relation);
+  const direct = table && columnIn([table], column.uid);
+  if (direct !== undefined) return direct;
+  const view = views.get(column.relation);
+  if (view === undefined) throw sqlErrors.nonUpdatableTable(column.relation.alias, 'UPDATE');
+  const found = columnIn(view.tables, column.uid);
+  if (view.tables.length === 0) throw sqlErrors.nonUpdatableTable(column.relation.alias, 'UPDATE');
+  if (found === undefined) throw sqlErrors.nonUpdatableColumn(column.name);
+  const { database, table: base } = found.target;
+  needColumn(view.needs, 'UPDATE', { database, table: base.name }, base.columns[found.offset]?.name ?? '');
+  return found;
+}
+
+/** Throws 1393 if the statement changes more than one table of a join view. */
+function checkJoinViews({ views }: Source, targets: readonly DataSource[]): void {
+  for (const { database, view, tables } of views.values()) {
+    if (tables.filter((table) => targets.includes(table)).length > 1)
+      throw sqlErrors.viewMultiupdate(database, view.name);
+  }
+}
+
+/** Returns the WITH CHECK OPTION conditions that the changed rows of a table must satisfy. */
+function checksOf(source: Source, target: DataSource, written: readonly WrittenColumn[]): readonly ViewCheck[] {
+  return [...source.views.values()].flatMap((view) => {
+    if (!view.tables.includes(target) || view.checked.length === 0) return [];
+    const checks = viewChecks(view, target, changingWith(source.plan, changedUids(source, written)));
+    if (checks === undefined) throw sqlErrors.notSupportedYet('WITH CHECK OPTION over several tables');
+    return checks;
+  });
+}
+
+/**
+ * Returns the assigned columns, and those that may change with them: generated columns, ON UPDATE columns, and any
+ * column of a table with triggers.
+ */
+function changedUids({ context }: Source, written: readonly WrittenColumn[]): Set<number> {
+  const uids = new Set<number>();
+  for (const { target, offset } of written) {
+    const hasTriggers = context.environment.catalog.triggersOf(target.table).length > 0;
+    for (const [i, { uid }] of target.columns.entries()) {
+      const column = target.table.columns[target.offsets[i] ?? -1];
+      if (hasTriggers || column?.offset === offset || column?.generated || column?.onUpdateNow) uids.add(uid);
+    }
+  }
+  return uids;
+}
+
+/** Throws 1706 if a table is updated under two aliases and its primary key or partition key is assigned. */
+function checkKeysOfTwins(
+  targets: readonly DataSource[],
+  assignments: readonly { readonly target: DataSource; readonly offset: number }[],
+): void {
+  for (const [i, target] of targets.entries()) {
+    const twin = targets.slice(i + 1).find((other) => other.table.id === target.table.id);
+    const key = target.table.indexes.find((index) => index.primary)?.columns.map((part) => part.columnOffset);
+    const deciding = target.table.partitioning === undefined ? [] : partitionFunction(target.table).offsets;
+    const isMoved = assignments.some(
+      ({ target: { table }, offset }) =>
+        table.id === target.table.id && (key?.includes(offset) === true || deciding.includes(offset)),
+    );
+    if (twin !== undefined && isMoved) throw sqlErrors.multiUpdateKeyConflict(target.alias, twin.alias);
+  }
+}
+
+/* ------------------------------------------------------------------ DELETE */
+
+export function* bindDeleteStatement(node: ast.Delete, environment: PlanEnvironment): Steps<BoundWrite> {
+  const source = bindSource(environment, node, node.from);
+  const targets = node.targets === undefined ? [onlyTarget(source, node)] : namedTargets(source, node.targets);
+  const named = firstNamed(node.from, node.targets?.[0]?.name.name);
+  checkTargetNotRead([node.where, node.orderBy], { operation: 'DELETE', named, targets }, environment);
+  checkSafeUpdate(source.context, source.plan, targets, node.limit !== undefined);
+  const plan = withOrder(source, node, source.plan);
+  // Triggers see the whole row.
+  const isNeeded: typeof isKeyColumn = (target, offset) =>
+    isKeyColumn(target, offset) ||
+    environment.catalog.triggersOf(target.table).some(({ trigger }) => trigger?.event === 'DELETE');
+  const { prepared, columns } = yield* finish(source, plan, targets, isNeeded, [], DELETE_LOCK);
+  return {
+    targets: targets.map((target) => targetOf(target, columns)),
+    plan: prepared,
+    ignore: node.ignore,
+    context: source.context,
+  };
+}
+
+/** Returns whether deleting a row needs the column: for its handle, its partition or its index entries. */
+function isKeyColumn({ table }: DataSource, offset: number): boolean {
+  if (table.partitioning !== undefined && partitionFunction(table).offsets.includes(offset)) return true;
+  return offset < 0 || table.indexes.some(({ columns }) => columns.some((part) => part.columnOffset === offset));
+}
+
+function onlyTarget({ tables, views }: Source, node: ast.Delete): DataSource {
+  const [target] = tables.values();
+  if (target !== undefined) return target;
+  // The first view of the map is the innermost.
+  const view = [...views.values()].at(-1);
+  if (view !== undefined) return tableOfView(view);
+  const [reference] = node.from;
+  const alias = reference?.kind === 'table' ? (reference.alias?.name ?? reference.table.name.name) : '';
+  throw sqlErrors.nonUpdatableTable(alias, 'DELETE');
+}
+
+/** Returns the base table of a view. Throws 1395 for a join view. */
+function tableOfView({ database, view, tables, isJoin, needs }: MergedView): DataSource {
+  const [table] = tables;
+  if (isJoin || tables.length > 1) throw sqlErrors.viewDeleteMergeView(database, view.name);
+  if (table === undefined) throw sqlErrors.nonUpdatableTable(view.name, 'DELETE');
+  needs.push({ kind: 'table', database: table.database, table: table.table.name, privileges: ['DELETE'] });
+  return table;
+}
+
+/** Throws 1109. */
+function targetRelation({ relations }: FromScope, { name, schema }: ast.TableName): Relation {
+  const relation = relations.find(
+    ({ alias, database }) => alias === name.name && (schema === undefined || schema.name === database),
+  );
+  if (relation === undefined) throw sqlErrors.unknownTable(name.name, 'MULTI DELETE');
+  return relation;
+}
+
+function namedTargets({ tables, views, block }: Source, names: readonly ast.TableName[]): readonly DataSource[] {
+  const targets: DataSource[] = [];
+  for (const reference of names) {
+    const { name } = reference;
+    const relation = targetRelation(block.scope, reference);
+    const view = views.get(relation);
+    const target = view === undefined ? tables.get(relation) : tableOfView(view);
+    if (target === undefined) throw sqlErrors.nonUpdatableTable(name.name, 'DELETE');
+    if (targets.includes(target)) throw sqlErrors.nonUniqTable(name.name);
+    targets.push(target);
+  }
+  return targets;
+}

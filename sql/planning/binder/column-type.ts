@@ -1,0 +1,249 @@
+/** Resolves declared data types to field types, applying default lengths, character sets and MySQL's limits. */
+
+import {
+  type Collation,
+  type FieldType,
+  fieldTypes,
+  findCharset,
+  findCollation,
+  type SqlError,
+  sqlErrors,
+  storedCollation,
+  trimEndSpaces,
+} from '../../../engine/index.ts';
+import type { DataType } from '../../../parser/index.ts';
+
+/** The defaults for a column that declares no character set. */
+export interface CharsetDefaults {
+  readonly collation: Collation;
+  /** Whether language-specific collation rules apply. Otherwise the base rules of the collation family are used. */
+  readonly byLanguage?: boolean | undefined;
+}
+
+const MAX_CHAR = 255;
+const MAX_LENGTH = 2 ** 32 - 1;
+const MAX_SET = 64;
+/** The maximum number of characters in an ENUM or SET member. */
+const MAX_MEMBER = 255;
+const MAX_VARCHAR_BYTES = 65_535;
+
+/**
+ * Returns a nullable type, because NOT NULL is a column option. `tolerate` receives the problems that are warnings
+ * outside strict mode, such as duplicate ENUM or SET members. Without it they are thrown.
+ */
+export function columnType(
+  column: string,
+  type: DataType,
+  defaults: CharsetDefaults,
+  tolerate?: (error: SqlError) => void,
+): FieldType {
+  const isLong = type.name === 'blob' || type.name === 'text';
+  if (isLong && (type.length ?? 0) > MAX_LENGTH) throw sqlErrors.tooBigDisplayWidth(column, MAX_LENGTH);
+  const numbers = {
+    unsigned: type.unsigned,
+    zerofill: type.zerofill,
+    ...(type.length === undefined ? {} : { length: type.length }),
+  };
+  switch (type.name) {
+    case 'tinyint':
+    case 'smallint':
+    case 'mediumint':
+    case 'int':
+    case 'bigint':
+      if ((type.length ?? 0) > 255) throw sqlErrors.tooBigDisplayWidth(column, 255);
+      return fieldTypes[type.name](numbers);
+    case 'decimal':
+      return decimalType(column, type);
+    case 'float':
+    case 'double':
+      return realType(column, type);
+    case 'bit':
+      if (type.length === 0) throw sqlErrors.wrongColumnSize(column);
+      if ((type.length ?? 1) > 64) throw sqlErrors.tooBigDisplayWidth(column, 64);
+      return fieldTypes.bit(type.length ?? 1);
+    case 'year':
+      if (type.length !== undefined && type.length !== 4) throw sqlErrors.invalidYearLength();
+      return fieldTypes.year();
+    case 'date':
+      return fieldTypes.date();
+    case 'json':
+      return fieldTypes.json();
+    case 'datetime':
+    case 'timestamp':
+    case 'time': {
+      const digits = type.length ?? 0;
+      if (digits > 6) throw sqlErrors.tooBigPrecision(digits, column, 6);
+      return fieldTypes[type.name](digits);
+    }
+    case 'char':
+    case 'varchar':
+    case 'tinytext':
+    case 'text':
+    case 'mediumtext':
+    case 'longtext':
+    case 'enum':
+    case 'set':
+      return textType(column, type, resolveCollation(type, defaults), tolerate);
+    case 'binary':
+      if ((type.length ?? 1) > MAX_CHAR) throw sqlErrors.tooBigFieldLength(column, MAX_CHAR);
+      return fieldTypes.binary(type.length ?? 1);
+    case 'varbinary':
+      if ((type.length ?? 0) <= MAX_VARCHAR_BYTES) return fieldTypes.varbinary(type.length ?? 1);
+      if (tolerate === undefined) throw sqlErrors.tooBigFieldLength(column, MAX_VARCHAR_BYTES);
+      tolerate(sqlErrors.autoConvert(column, 'VARBINARY', 'BLOB'));
+      return sizedBlob(type.length ?? 1);
+    case 'tinyblob':
+    case 'mediumblob':
+    case 'longblob':
+      return fieldTypes[type.name]();
+    case 'blob':
+      return type.length === undefined ? fieldTypes.blob() : sizedBlob(type.length);
+    case 'vector':
+      // A vector is stored as bytes. It can be written and read, but there are no vector operations.
+      return fieldTypes.longblob();
+    default:
+      return { ...fieldTypes.longblob(), geometry: { kind: shapeName(type.name) } };
+  }
+}
+
+/** GEOMETRYCOLLECTION is displayed under its shorter synonym. */
+function shapeName(name: string): string {
+  return name === 'geometrycollection' ? 'geomcollection' : name;
+}
+
+const KEPT_AS_BYTES: ReadonlySet<DataType['name']> = new Set([
+  'geometry',
+  'point',
+  'linestring',
+  'polygon',
+  'multipoint',
+  'multilinestring',
+  'multipolygon',
+  'geometrycollection',
+  'vector',
+]);
+
+export function isStoredAsBytes({ name }: DataType): boolean {
+  return KEPT_AS_BYTES.has(name);
+}
+
+/** Returns the smallest BLOB type that holds `bytes` bytes, for BLOB(n). */
+function sizedBlob(bytes: number): FieldType {
+  if (bytes <= 255) return fieldTypes.tinyblob();
+  if (bytes <= 65_535) return fieldTypes.blob();
+  return bytes <= 16_777_215 ? fieldTypes.mediumblob() : fieldTypes.longblob();
+}
+
+function sizedText(characters: number, collation: Collation): FieldType {
+  const bytes = characters * (findCharset(collation.charset)?.maxBytes ?? 1);
+  if (bytes <= 255) return fieldTypes.tinytext(collation);
+  if (bytes <= 65_535) return fieldTypes.text(collation);
+  return bytes <= 16_777_215 ? fieldTypes.mediumtext(collation) : fieldTypes.longtext(collation);
+}
+
+function decimalType(column: string, type: DataType): FieldType {
+  const scale = type.scale ?? 0;
+  const precision = type.length === 0 && scale === 0 ? 10 : (type.length ?? 10);
+  if (scale > 30) throw sqlErrors.tooBigScale(scale, column, 30);
+  if (precision > 65) throw sqlErrors.tooBigPrecision(precision, column, 65);
+  if (scale > precision) throw sqlErrors.mBiggerThanD(column);
+  return fieldTypes.decimal(precision, scale, { unsigned: type.unsigned, zerofill: type.zerofill });
+}
+
+function realType(column: string, type: DataType): FieldType {
+  const numbers = { unsigned: type.unsigned, zerofill: type.zerofill };
+  if (type.scale !== undefined && type.length !== undefined) {
+    if (type.scale > 30) throw sqlErrors.tooBigScale(type.scale, column, 30);
+    if (type.scale > type.length) throw sqlErrors.mBiggerThanD(column);
+    if (type.length > 255) throw sqlErrors.tooBigDisplayWidth(column, 255);
+    const sized = { ...numbers, length: type.length, scale: type.scale };
+    return type.name === 'float' ? fieldTypes.float(sized) : fieldTypes.double(sized);
+  }
+  if (type.name === 'float' && (type.length ?? 0) > 53) throw sqlErrors.wrongFieldSpec(column);
+  // FLOAT(p): 25 and more bits of precision are a DOUBLE.
+  const isDouble = type.name === 'double' || (type.length ?? 0) > 24;
+  return isDouble ? fieldTypes.double(numbers) : fieldTypes.float(numbers);
+}
+
+function textType(
+  column: string,
+  type: DataType,
+  collation: Collation,
+  tolerate: ((error: SqlError) => void) | undefined,
+): FieldType {
+  switch (type.name) {
+    case 'char':
+      if ((type.length ?? 1) > MAX_CHAR) throw sqlErrors.tooBigFieldLength(column, MAX_CHAR);
+      return fieldTypes.char(type.length ?? 1, collation);
+    case 'varchar': {
+      const max = Math.floor(MAX_VARCHAR_BYTES / (findCharset(collation.charset)?.maxBytes ?? 1));
+      const length = type.length ?? 1;
+      if (length <= max) return fieldTypes.varchar(length, collation);
+      if (tolerate === undefined) throw sqlErrors.tooBigFieldLength(column, max);
+      tolerate(sqlErrors.autoConvert(column, 'VARCHAR', 'TEXT'));
+      return sizedText(length, collation);
+    }
+    case 'tinytext':
+    case 'mediumtext':
+    case 'longtext':
+      return fieldTypes[type.name](collation);
+    case 'text':
+      return type.length === undefined ? fieldTypes.text(collation) : sizedText(type.length, collation);
+    default:
+      return memberType(column, type, collation, tolerate);
+  }
+}
+
+function memberType(
+  column: string,
+  type: DataType,
+  collation: Collation,
+  tolerate: ((error: SqlError) => void) | undefined,
+): FieldType {
+  const elements = type.elements.map(trimEndSpaces);
+  if (elements.some((element) => element.length > MAX_MEMBER && [...element].length > MAX_MEMBER)) {
+    throw sqlErrors.tooLongFieldValue(column);
+  }
+  let twins = 0;
+  elements.forEach((element, i) => {
+    if (!elements.slice(0, i).some((other) => collation.compare(other, element) === 0)) return;
+    const error = sqlErrors.duplicatedValueInType(column, element, type.name.toUpperCase());
+    if (tolerate === undefined) throw error;
+    tolerate(error);
+    twins++;
+  });
+  if (type.name === 'enum') return fieldTypes.enum(elements, collation);
+  const withComma = elements.find((element) => element.includes(','));
+  if (withComma !== undefined) throw sqlErrors.illegalValueForType('set', withComma);
+  if (elements.length - twins > MAX_SET) throw sqlErrors.tooBigSet(column);
+  return fieldTypes.set(elements, collation);
+}
+
+function resolveCollation(type: DataType, defaults: CharsetDefaults): Collation {
+  const charset = type.charset ?? (type.binaryCollation ? defaults.collation.charset : undefined);
+  if (type.collation === undefined && charset !== undefined) return collationForCharset(charset, type.binaryCollation);
+  const named = type.collation === undefined ? defaults.collation : checkedCollation(type.collation, type.charset);
+  return defaults.byLanguage === true ? named : storedCollation(named);
+}
+
+/** Returns the named collation, which must belong to `charset` if one is given. */
+export function checkedCollation(name: string, charset: string | undefined): Collation {
+  const collation = findCollation(name);
+  if (collation === undefined) throw sqlErrors.unknownCollation(name);
+  if (charset !== undefined && collation.charset !== normalCharset(charset)) {
+    throw sqlErrors.collationCharsetMismatch(name, charset);
+  }
+  return collation;
+}
+
+function normalCharset(name: string): string {
+  return findCharset(name)?.name ?? name;
+}
+
+export function collationForCharset(name: string, binary = false): Collation {
+  const charset = findCharset(name);
+  if (charset === undefined) throw sqlErrors.unknownCharacterSet(name);
+  const collation = findCollation(binary ? `${charset.name}_bin` : charset.defaultCollation);
+  if (collation === undefined) throw sqlErrors.unknownCharacterSet(name);
+  return collation;
+}

@@ -1,0 +1,248 @@
+/**
+ * Builds the last stages of a query block: select list, DISTINCT, ORDER BY and LIMIT. As in MySQL, expressions with
+ * side effects (variables, SLEEP, stored functions) are evaluated only for the returned rows and in their order, unless the order depends
+ * on them.
+ */
+
+import {
+  coercibilityOf,
+  type Expression,
+  resolveAggregate,
+  roundedToDeclaredScale,
+  sqlErrors,
+  withAllDigits,
+} from '../../../engine/index.ts';
+import type * as ast from '../../../parser/index.ts';
+import { columnOf, columnUids, isVolatile, rewrite, sameExpression, uidsOf } from '../plan/expressions.ts';
+import type { AggregateCall, LogicalPlan, PlanColumn, SortItem } from '../plan/logical-plan.ts';
+import { applyPending, keep, limit, type PendingApply, project, sort } from '../plan/plan-builders.ts';
+import type { BindContext } from './bind-context.ts';
+import { bindLimit } from './bind-limit.ts';
+import type { BoundQuery, OutputColumn } from './block.ts';
+import {
+  type BlockExpressions,
+  columnsOfApply,
+  type PendingRows,
+  partitionApplies,
+  splitApplies,
+  usedBy,
+} from './block-expressions.ts';
+import { needingPlace } from './evaluation-order.ts';
+import { outputUids, readsInBranch, withOperands } from './evaluation-steps.ts';
+import { qualifiedName } from './grouping.ts';
+import type { FromScope } from './scope.ts';
+import { isSequential } from './subquery-effects.ts';
+
+export interface SelectEnd {
+  readonly context: BindContext;
+  readonly scope: FromScope;
+  readonly distinct: boolean;
+  /** Whether MySQL would materialize the rows in a temporary table before returning them. */
+  readonly isKept: boolean;
+  /** The columns that ORDER BY wraps in ANY_VALUE(). */
+  readonly anyValues: ReadonlySet<number>;
+  readonly limit: ast.Limit | undefined;
+  readonly aggregates: readonly AggregateCall[];
+}
+
+export function finishSelect(end: SelectEnd, rows: PendingRows, stage: BlockExpressions): BoundQuery {
+  const child = applyPending(rows.plan, rows.applies);
+  const own = uidsOf(child.columns);
+  const visible = stage.items.map(({ expression, name }) =>
+    outputColumn(end.context, own, withKeptDigits(end, stage, expression), name),
+  );
+  const output = stage.items.map(
+    ({ expression, name, table, origin, isExtreme }, i): OutputColumn => ({
+      column: visible[i] as PlanColumn,
+      name,
+      table,
+      origin,
+      isExtreme,
+      meantAs: expression.kind === 'constant' ? expression.meantAs : undefined,
+    }),
+  );
+  if (end.distinct) return { plan: distinctRows(end, child, stage, visible), output };
+  return { plan: evaluatedLast(end, rows, stage, visible) ?? evaluatedFirst(end, child, stage, visible), output };
+}
+
+/** A plain column of the block keeps its uid. Anything else, including an outer column, gets a new one. */
+function outputColumn(
+  context: BindContext,
+  own: ReadonlySet<number>,
+  expression: Expression,
+  name: string,
+): PlanColumn {
+  if (expression.kind === 'column' && own.has(expression.index))
+    return {
+      uid: expression.index,
+      type: expression.type,
+      name: expression.name,
+      coercibility: coercibilityOf(expression),
+    };
+  return { uid: context.nextUid(), type: expression.type, name, coercibility: coercibilityOf(expression) };
+}
+
+/** DISTINCT and window functions make MySQL store the select list in a temporary table, which rounds quotients. */
+function withKeptDigits({ distinct }: SelectEnd, { windows }: BlockExpressions, expression: Expression): Expression {
+  return distinct || windows.windows.length > 0 ? roundedToDeclaredScale(expression) : expression;
+}
+
+function valuesOf(end: SelectEnd, stage: BlockExpressions): Expression[] {
+  return stage.items.map(({ expression }) =>
+    withKeptDigits(end, stage, end.isKept ? withAllDigits(expression) : expression),
+  );
+}
+
+function limited(end: SelectEnd, plan: LogicalPlan): LogicalPlan {
+  if (end.limit === undefined) return plan;
+  const { count, offset } = bindLimit(end.context, end.limit);
+  return limit(plan, count, offset);
+}
+
+/** Evaluates the select list after ORDER BY and LIMIT. Returns undefined if that is impossible or makes no difference. */
+function evaluatedLast(
+  end: SelectEnd,
+  rows: PendingRows,
+  stage: BlockExpressions,
+  visible: readonly PlanColumn[],
+): LogicalPlan | undefined {
+  const { items, sorts, windows } = stage;
+  const keys = sorts.map(({ item }) => item.expression);
+  const values = items.map(({ expression }) => expression);
+  if (keys.some(isVolatile)) return undefined;
+  const isVolatileList = windows.windows.length === 0 && values.some(isVolatile);
+  if (!isVolatileList && (rows.applies.length === 0 || (keys.length === 0 && end.limit === undefined)))
+    return undefined;
+  const [forKeys, others] = splitApplies(rows.applies, usedBy(keys, []));
+  const placed = needingPlace(end.context, rows.applies, [...values, ...keys]);
+  const ofKeys = outputUids(forKeys.filter((pending) => placed.has(pending)));
+  const isShared = [...usedBy(values, others)].some((uid) => ofKeys.has(uid));
+  if (isShared && withOperands(keys, forKeys).some((key) => readsInBranch(key, ofKeys))) return undefined;
+  const hasEffects = others.some((pending) => isSequential(placed.get(pending) ?? 'none'));
+  const maySkipErrors = end.limit !== undefined && others.some((pending) => placed.has(pending));
+  if (!isVolatileList && !hasEffects && !maySkipErrors) return undefined;
+
+  // Subqueries without effects run before the sort, where they may become joins, unless LIMIT leaves only a few rows.
+  const isFew = (pending: PendingApply): boolean => end.limit !== undefined && pending.mode.kind !== 'quantified';
+  const [early, late] = partitionApplies(others, (pending) => placed.has(pending) || isFew(pending));
+  const sorted = sort(
+    applyPending(
+      rows.plan,
+      rows.applies.filter((pending) => forKeys.includes(pending) || early.includes(pending)),
+    ),
+    sorts.map(({ item }) => item),
+  );
+  return project(applyPending(limited(end, sorted), late), visible, valuesOf(end, stage));
+}
+
+function evaluatedFirst(
+  end: SelectEnd,
+  child: LogicalPlan,
+  stage: BlockExpressions,
+  visible: readonly PlanColumn[],
+): LogicalPlan {
+  const own = uidsOf(child.columns);
+  const hidden: PlanColumn[] = [];
+  const expressions = valuesOf(end, stage);
+  const sortItems = stage.sorts.map(({ item, position }): SortItem => {
+    const known = position === undefined ? undefined : visible[position];
+    if (known !== undefined) return { expression: columnOf(known), descending: item.descending };
+    const column = outputColumn(end.context, own, item.expression, 'order');
+    hidden.push(column);
+    expressions.push(item.expression);
+    return { expression: columnOf(column), descending: item.descending };
+  });
+  const plan = limited(end, sort(project(child, [...visible, ...hidden], expressions), sortItems));
+  return hidden.length > 0 ? keep(plan, visible) : plan;
+}
+
+/* ------------------------------------------------------------------ DISTINCT */
+
+/**
+ * Builds DISTINCT with ORDER BY. Without ONLY_FULL_GROUP_BY, an unselected sort column takes its value from the first
+ * of the duplicate rows.
+ */
+function distinctRows(
+  end: SelectEnd,
+  child: LogicalPlan,
+  stage: BlockExpressions,
+  visible: readonly PlanColumn[],
+): LogicalPlan {
+  const selected = stage.items.map((item) => item.expression);
+  const own = uidsOf(child.columns);
+  const known = uidsOf(visible);
+  const others = new Map<number, PlanColumn>();
+  const sortItems = stage.sorts.map(({ item, position }, i): SortItem => {
+    const found = position === undefined ? undefined : visible[position];
+    if (found !== undefined) return { expression: columnOf(found), descending: item.descending };
+    const expression = rewrite(item.expression, (node) => {
+      const at = selected.findIndex((candidate) => isSelected(end, candidate, node));
+      if (at >= 0) return columnOf(visible[at] as PlanColumn);
+      if (node.kind === 'column' && known.has(node.index)) checkSelected(end, stage, known, node.index, i + 1);
+      return undefined;
+    });
+    for (const uid of columnUids(expression)) {
+      if (known.has(uid) || !own.has(uid)) continue;
+      checkSelected(end, stage, known, uid, i + 1);
+      others.set(uid, child.columns.find((column) => column.uid === uid) as PlanColumn);
+    }
+    return { expression, descending: item.descending };
+  });
+  const hidden = [...others.values()];
+  const rows = project(child, [...visible, ...hidden], [...valuesOf(end, stage), ...hidden.map(columnOf)]);
+  const distinct = hidden.length === 0 ? distinctOf(rows) : firstOfEach(end, rows, visible, hidden);
+  const plan = limited(end, sort(distinct, sortItems));
+  return hidden.length > 0 ? keep(plan, visible) : plan;
+}
+
+/**
+ * Returns whether `node` counts as selected. Under ONLY_FULL_GROUP_BY only columns and aliases do, not a repeated
+ * expression.
+ */
+function isSelected({ context, aggregates }: SelectEnd, selected: Expression, node: Expression): boolean {
+  if (selected === node) return true;
+  const isColumn = node.kind === 'column' && !aggregates.some(({ uid }) => uid === node.index);
+  return (isColumn || !context.environment.sqlMode.onlyFullGroupBy) && sameExpression(selected, node);
+}
+
+function distinctOf(child: LogicalPlan): LogicalPlan {
+  return { kind: 'distinct', child, columns: child.columns };
+}
+
+function firstOfEach(
+  { context }: SelectEnd,
+  child: LogicalPlan,
+  visible: readonly PlanColumn[],
+  hidden: readonly PlanColumn[],
+): LogicalPlan {
+  const aggregates = hidden.map(
+    (column): AggregateCall => ({
+      uid: column.uid,
+      descriptor: resolveAggregate('any_value', [columnOf(column)], {}, context.resolveOptions),
+    }),
+  );
+  return { kind: 'aggregation', child, columns: [...visible, ...hidden], groupBy: visible.map(columnOf), aggregates };
+}
+
+/** Throws 3065 or 3066 if ORDER BY uses an unselected value, which may differ between rows that DISTINCT merges. */
+function checkSelected(
+  { context, scope, aggregates, anyValues }: SelectEnd,
+  stage: BlockExpressions,
+  selected: ReadonlySet<number>,
+  uid: number,
+  position: number,
+): void {
+  if (!context.environment.sqlMode.onlyFullGroupBy || anyValues.has(uid)) return;
+  const args = aggregates.find((call) => call.uid === uid)?.descriptor.args;
+  const isOfOuter =
+    args !== undefined &&
+    args.length > 0 &&
+    !scope.columns.some((column) => args.some((arg) => columnUids(arg).has(column.uid)));
+  if (isOfOuter) return;
+  if (args !== undefined) throw sqlErrors.aggregateInOrderNotSelect(position, 'DISTINCT');
+  const apply = stage.applies.find((candidate) => candidate.output.some((column) => column.uid === uid));
+  for (const used of apply === undefined ? [uid] : columnsOfApply(apply)) {
+    if (selected.has(used) || !scope.columns.some((column) => column.uid === used)) continue;
+    throw sqlErrors.fieldInOrderNotSelect(position, qualifiedName(scope, used), 'DISTINCT');
+  }
+}

@@ -1,0 +1,163 @@
+/** Resolves the target table of INSERT, REPLACE and LOAD DATA, which may be named directly or through a view. */
+
+import { sqlErrors, type TableInfo } from '../../../engine/index.ts';
+import type * as ast from '../../../parser/index.ts';
+import { refuseMerged } from '../../schema/catalog/merged-tables.ts';
+import { type Need, needColumn } from '../../statement/required-privileges.ts';
+import { namedPartitions } from '../optimizer/partition-access.ts';
+import { type BindContext, type PlanEnvironment, privilegeTargetOf } from './bind-context.ts';
+import { columnIn, type MergedView, type ViewCheck, viewChecks, type WrittenColumn } from './merged-view.ts';
+import { newBindContext } from './prepare-query.ts';
+import type { Relation, ScopeColumn } from './scope.ts';
+
+export interface WriteTarget {
+  readonly database: string;
+  readonly table: TableInfo;
+}
+
+export interface InsertTarget extends WriteTarget {
+  /** The table under the names that the statement uses, which are the view's names if the target is a view. */
+  readonly named: WriteTarget;
+  /** The column offsets to use when the statement has no column list. */
+  readonly order: readonly number[];
+  readonly viewChecks: readonly ViewCheck[];
+  /** The leaf partitions named in a PARTITION clause, by position. Rows must belong to one of them. */
+  readonly partitions: readonly number[] | undefined;
+  readonly isView: boolean;
+  /** The privileges that the view's definition requires. The definer must also be allowed to write the base table. */
+  readonly below?: Need[];
+}
+
+/**
+ * Adds the privileges required on the base table of a view. `changed` lists the columns that ON DUPLICATE KEY UPDATE
+ * assigns.
+ */
+export function requireBaseTablePrivileges(
+  { below, database, table }: InsertTarget,
+  given: readonly number[],
+  { replace, changed }: { readonly replace: boolean; readonly changed: readonly number[] },
+): void {
+  if (below === undefined) return;
+  const place = { database, table: table.name };
+  const privileges = ['INSERT'];
+  if (changed.length > 0) privileges.push('UPDATE');
+  if (replace) privileges.push('DELETE');
+  below.push({ kind: 'table', ...place, privileges });
+  for (const offset of given) needColumn(below, 'INSERT', place, table.columns[offset]?.name ?? '');
+  for (const offset of changed) needColumn(below, 'UPDATE', place, table.columns[offset]?.name ?? '');
+}
+
+/** Throws 1046, 1049, 1146, 1288, 1735 or 1747, and 1393, 1394 or 1471 for a view that is not insertable. */
+export function insertTarget(
+  context: BindContext,
+  { table: name, partitions: names }: Pick<ast.Insert, 'table' | 'partitions'>,
+  columns: readonly ast.ColumnReference[] | undefined,
+  verb: string,
+): InsertTarget {
+  const { environment } = context;
+  const database = name.schema?.name ?? environment.currentDatabase;
+  if (database === null) throw sqlErrors.noDb();
+  const table = environment.catalog.table(database, name.name.name);
+  if (table === undefined) throw missingTable(environment, database, name.name.name, verb);
+  refuseMerged(table);
+  // MySQL's errors for views say INSERT regardless of the statement.
+  if (table.view !== undefined) {
+    if (names.length > 0) throw sqlErrors.partitionClauseOnNonpartitioned();
+    return viewTarget(environment, { database, table }, columns ?? []);
+  }
+  const order = table.columns
+    .filter((column) => column.state === 'public' && !column.invisible)
+    .map((column) => column.offset);
+  const partitions = namedPartitions(table, names);
+  return { database, table, named: { database, table }, order, viewChecks: [], partitions, isView: false };
+}
+
+function missingTable({ catalog }: PlanEnvironment, database: string, name: string, verb: string): Error {
+  if (catalog.virtualTable(database, name) !== undefined) return sqlErrors.nonUpdatableTable(name, verb);
+  return catalog.hasDatabase(database) ? sqlErrors.noSuchTable(database, name) : sqlErrors.badDb(database);
+}
+
+interface ViewColumn extends WrittenColumn {
+  readonly name: string;
+}
+
+function viewTarget(
+  environment: PlanEnvironment,
+  named: WriteTarget,
+  given: readonly ast.ColumnReference[],
+): InsertTarget {
+  const { database, table: view } = named;
+  const relation: Relation = { alias: view.name, database, guarded: privilegeTargetOf(database, view) };
+  // The view's own plan is not run.
+  const context = newBindContext(environment);
+  context.mergedViews = new Map();
+  const bound = context.bindMergedView(view, relation);
+  const merged = context.mergedViews.get(relation);
+  const notInsertable = (): Error => sqlErrors.nonInsertableTable(view.name, 'INSERT');
+  if (bound === undefined || merged === undefined) throw notInsertable();
+  const columns = bound.scope.columns.map((column) => viewColumn(merged, column));
+  const computed = bound.scope.columns.filter((_column, i) => columns[i] === undefined);
+  const isGiven = ({ name }: ScopeColumn): boolean =>
+    given.length === 0 || given.some((column) => column.name.name.toLowerCase() === name.toLowerCase());
+  const refused = merged.tables.length > 0 ? computed.find(isGiven) : undefined;
+  if (refused !== undefined) throw sqlErrors.nonUpdatableColumn(refused.name);
+  if (computed.length > 0 || !areDistinct(columns as ViewColumn[])) throw notInsertable();
+  const written = targetColumns(merged, columns as ViewColumn[], given);
+  const [first] = written;
+  if (first === undefined) throw notInsertable();
+  const { target } = first;
+  const checks = viewChecks(merged, target);
+  if (checks === undefined) throw sqlErrors.notSupportedYet('WITH CHECK OPTION over several tables');
+  return {
+    database: target.database,
+    table: target.table,
+    named: { database, table: renamed(target.table, view.name, written) },
+    order: written.map(({ offset }) => offset),
+    viewChecks: checks,
+    partitions: target.partitions,
+    isView: true,
+    below: merged.needs,
+  };
+}
+
+function viewColumn({ tables }: MergedView, { uid, name }: ScopeColumn): ViewColumn | undefined {
+  const found = columnIn(tables, uid);
+  return found && { ...found, name };
+}
+
+function areDistinct(columns: readonly ViewColumn[]): boolean {
+  return columns.every(
+    ({ target, offset }, i) => !columns.slice(0, i).some((other) => other.target === target && other.offset === offset),
+  );
+}
+
+/** Returns the view's columns that belong to the base table that receives the rows. */
+function targetColumns(
+  { database, view, tables, isJoin }: MergedView,
+  columns: readonly ViewColumn[],
+  given: readonly ast.ColumnReference[],
+): readonly ViewColumn[] {
+  if (!isJoin && tables.length === 1) return columns;
+  if (given.length === 0) throw sqlErrors.viewNoInsertFieldList(database, view.name);
+  const named = given.flatMap(({ name }) =>
+    columns.filter((column) => column.name.toLowerCase() === name.name.toLowerCase()),
+  );
+  const target = named[0]?.target;
+  if (named.some((column) => column.target !== target)) throw sqlErrors.viewMultiupdate(database, view.name);
+  return columns.filter((column) => column.target === target);
+}
+
+/** Returns the table with the view's names. Columns that the view omits cannot be referenced. */
+function renamed(table: TableInfo, name: string, columns: readonly ViewColumn[]): TableInfo {
+  const names = new Map(columns.map((column) => [column.offset, column.name]));
+  return {
+    ...table,
+    name,
+    columns: table.columns.map((column) => {
+      const shown = names.get(column.offset);
+      return shown === undefined
+        ? { ...column, isIndexExpression: true }
+        : { ...column, name: shown, invisible: false, isIndexExpression: undefined };
+    }),
+  };
+}

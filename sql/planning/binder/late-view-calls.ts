@@ -1,0 +1,167 @@
+/**
+ * Moves the stored function calls in the select list of a view or derived table up to the expression that reads their
+ * column, as MySQL's view merging does. The function then runs only for the rows that survive joins and LIMIT, and only in
+ * the branch that is taken. Functions with side effects stay where they are, as do columns that rows are joined, filtered
+ * or sorted by.
+ */
+
+import { type Expression, fieldTypes } from '../../../engine/index.ts';
+import { columnOf, columnUids, isVolatile, substituteColumns, touches, uidsOf } from '../plan/expressions.ts';
+import type { Join, LogicalPlan, PlanColumn, Projection } from '../plan/logical-plan.ts';
+import { applyPending, join, keep, type PendingApply, project } from '../plan/plan-builders.ts';
+import { expressionsOf, mapChildren, mapExpressions, mapOwnExpressions } from '../plan/plan-walk.ts';
+import type { BindContext } from './bind-context.ts';
+import { columnsOfApply, splitApplies, usedBy } from './block-expressions.ts';
+import { pendingBelow } from './evaluation-order.ts';
+import { outputUids, readsInBranch } from './evaluation-steps.ts';
+
+/** A plan of which some columns have not been computed yet. */
+interface Deferred {
+  /** Has the other columns, and the inputs of `calls` and `values`. */
+  readonly rows: LogicalPlan;
+  readonly calls: readonly PendingApply[];
+  /** The expressions for the missing columns, by uid. */
+  readonly values: ReadonlyMap<number, Expression>;
+}
+
+const NO_VALUES: ReadonlyMap<number, Expression> = new Map();
+
+export function delayViewCalls(plan: LogicalPlan, context: BindContext): LogicalPlan {
+  const { rows, calls, values } = defer(context, plan, undefined);
+  const isSame =
+    rows.columns.length === plan.columns.length && rows.columns.every(({ uid }, i) => uid === plan.columns[i]?.uid);
+  if (isSame && values.size === 0) return rows;
+  const expressions = plan.columns.map((column) => values.get(column.uid) ?? columnOf(column));
+  return project(applyPending(rows, calls), plan.columns, expressions);
+}
+
+/** The columns in `needed` are not deferred. It is undefined at the top of a plan, where nothing could be gained. */
+function defer(context: BindContext, plan: LogicalPlan, needed: ReadonlySet<number> | undefined): Deferred {
+  switch (plan.kind) {
+    case 'join':
+      return deferInJoin(context, plan, needed ?? new Set());
+    case 'projection':
+    case 'selection':
+    case 'sort':
+    case 'limit':
+    case 'aggregation':
+      return deferInUnary(context, plan, needed);
+    default: {
+      const visit = (child: LogicalPlan): LogicalPlan => delayViewCalls(child, context);
+      return { rows: mapChildren(plan, visit), calls: [], values: NO_VALUES };
+    }
+  }
+}
+
+function deferInJoin(context: BindContext, plan: Join, needed: ReadonlySet<number>): Deferred {
+  const below = new Set([...needed, ...usedBy(plan.conditions, [])]);
+  const left = defer(context, plan.left, below);
+  const inner = defer(context, plan.right, below);
+  const right = plan.type === 'left' && inner.values.size > 0 ? nullWithoutMatch(context, inner) : inner;
+  return {
+    rows: join(plan.type, left.rows, right.rows, plan.conditions, plan.straight),
+    calls: [...left.calls, ...right.calls],
+    values: new Map([...left.values, ...right.values]),
+  };
+}
+
+/** Makes the deferred columns NULL for the rows that an outer join adds. */
+function nullWithoutMatch(context: BindContext, { rows, calls, values }: Deferred): Deferred {
+  const one: Expression = { kind: 'constant', value: 1, type: fieldTypes.bigint() };
+  const nothing: Expression = { kind: 'constant', value: null, type: fieldTypes.null() };
+  const marker: PlanColumn = { uid: context.nextUid(), type: { ...one.type, nullable: true }, name: 'matched' };
+  const ifMatched = (value: Expression): Expression => ({
+    kind: 'call',
+    name: 'if',
+    args: [columnOf(marker), value, nothing],
+    type: { ...value.type, nullable: true },
+  });
+  return {
+    rows: project(rows, [...rows.columns, marker], [...rows.columns.map(columnOf), one]),
+    calls,
+    values: new Map([...values].map(([uid, value]) => [uid, ifMatched(value)])),
+  };
+}
+
+type Unary = Extract<LogicalPlan, { kind: 'projection' | 'selection' | 'sort' | 'limit' | 'aggregation' }>;
+
+function deferInUnary(context: BindContext, plan: Unary, needed: ReadonlySet<number> | undefined): Deferred {
+  const { input, applies } = pendingBelow(plan.child, (subquery) => delayViewCalls(subquery, context));
+  const isComputing = plan.kind === 'projection' || plan.kind === 'aggregation';
+  const below = new Set(isComputing ? [] : needed);
+  for (const pending of applies)
+    if (pending.plan.kind !== 'stored-call') for (const uid of columnsOfApply(pending)) below.add(uid);
+  if (plan.kind === 'projection') {
+    // A column that a condition needs is computed in its view, where the condition can reach it.
+    for (const [i, value] of plan.expressions.entries()) {
+      if (value.kind === 'column' && needed?.has(plan.columns[i]?.uid ?? -1) === true) below.add(value.index);
+    }
+  } else if (!isComputing) {
+    for (const expression of expressionsOf(plan)) {
+      for (const uid of columnUids(expression)) if (!readsInBranch(expression, new Set([uid]))) below.add(uid);
+    }
+  }
+  const child = defer(context, input, below);
+  const inline = (expression: Expression): Expression => substituteColumns(expression, child.values);
+  const own = applies.map((pending) =>
+    pending.plan.kind === 'stored-call' ? { ...pending, plan: mapExpressions(pending.plan, inline) } : pending,
+  );
+  const node = mapOwnExpressions(plan, inline);
+  const [used] = splitApplies(child.calls, usedBy(expressionsOf(node), own));
+  if (node.kind === 'projection')
+    return deferInProjection(node, child.rows, [...used, ...own], needed ?? uidsOf(plan.columns));
+  const rows = mapChildren(node, () => applyPending(child.rows, [...used, ...own]));
+  if (isComputing) return { rows, calls: [], values: NO_VALUES };
+  // A call in a branch of this node may have been skipped, so its result is dropped.
+  const results = outputUids(used);
+  const kept = rows.columns.filter(({ uid }) => !results.has(uid));
+  return { ...child, rows: used.length === 0 ? rows : keep(rows, kept) };
+}
+
+function deferInProjection(
+  plan: Projection,
+  input: LogicalPlan,
+  applies: readonly PendingApply[],
+  needed: ReadonlySet<number>,
+): Deferred {
+  const canWait = ({ plan: call }: PendingApply): boolean =>
+    call.kind === 'stored-call' && !call.hasEffects && !call.args.some(isVolatile);
+  const isNeeded = plan.expressions.map((value, i) => needed.has(plan.columns[i]?.uid ?? -1) || isVolatile(value));
+  const staying = applies.filter((pending) => !canWait(pending));
+  const fixed = usedBy(
+    plan.expressions.filter((_, i) => isNeeded[i]),
+    staying,
+  );
+  const [, unused] = splitApplies(applies, fixed);
+  const calls = isMergeable(input) ? unused.filter(canWait) : [];
+  const results = outputUids(calls);
+  const source = applyPending(
+    input,
+    applies.filter((pending) => !calls.includes(pending)),
+  );
+  const values = new Map<number, Expression>();
+  const columns = new Map<number, readonly [PlanColumn, Expression]>();
+  for (const [i, column] of plan.columns.entries()) {
+    const value = plan.expressions[i] as Expression;
+    if (touches(value, results)) values.set(column.uid, value);
+    else columns.set(column.uid, [column, value]);
+  }
+  if (values.size === 0) return { rows: { ...plan, child: source }, calls: [], values };
+  const inputs = usedBy([...values.values()], calls);
+  for (const column of source.columns) if (inputs.has(column.uid)) columns.set(column.uid, [column, columnOf(column)]);
+  const outputs = [...columns.values()];
+  return {
+    rows: project(
+      source,
+      outputs.map(([column]) => column),
+      outputs.map(([, value]) => value),
+    ),
+    calls,
+    values,
+  };
+}
+
+/** Grouping usually leaves few rows, for which a call is cheaper before a join than after it. */
+function isMergeable(plan: LogicalPlan): boolean {
+  return plan.kind === 'selection' ? isMergeable(plan.child) : plan.kind !== 'aggregation';
+}

@@ -1,0 +1,104 @@
+/**
+ * An updatable view in a DML statement. Its base tables appear in the plan as if the statement had named them directly.
+ */
+
+import type { Expression, TableInfo } from '../../../engine/index.ts';
+import type { Need } from '../../statement/required-privileges.ts';
+import { rewrite, touches, uidsOf } from '../plan/expressions.ts';
+import { childrenOf, type DataSource, type LogicalPlan } from '../plan/logical-plan.ts';
+import { expressionsOf, freeUids } from '../plan/plan-walk.ts';
+import type { FromScope, Relation } from './scope.ts';
+
+export interface MergedView {
+  readonly database: string;
+  readonly view: TableInfo;
+  /** The base tables, including those of nested views. */
+  readonly tables: readonly DataSource[];
+  /** Its FROM names more than one table or view. */
+  readonly isJoin: boolean;
+  /** The WHERE conditions of this view and its nested views, over the base table columns. */
+  readonly conditions: readonly Expression[];
+  /** The conditions that changed rows must satisfy because of WITH CHECK OPTION on this view or a nested one. */
+  readonly checked: readonly Expression[];
+  /** The privileges required of the definer. Writes through the view add to them. */
+  readonly needs: Need[];
+}
+
+/** A WITH CHECK OPTION condition. It references base table columns by offset. */
+export interface ViewCheck {
+  readonly database: string;
+  readonly view: string;
+  readonly condition: Expression;
+}
+
+/** A base table column that a statement writes. */
+export interface WrittenColumn {
+  readonly target: DataSource;
+  readonly offset: number;
+}
+
+export function sourcesOf(plan: LogicalPlan): DataSource[] {
+  if (plan.kind === 'data-source') return [plan];
+  return childrenOf(plan).flatMap(sourcesOf);
+}
+
+/** Returns the tables that FROM names directly, excluding those inside derived tables and views. */
+export function tablesOf(plan: LogicalPlan, scope: FromScope): Map<Relation, DataSource> {
+  const tables = new Map<Relation, DataSource>();
+  for (const source of sourcesOf(plan)) {
+    const uids = uidsOf(source.columns);
+    const column = scope.columns.find(({ uid }) => uids.has(uid));
+    const relation = column?.relation;
+    if (relation?.alias === source.alias && relation.database === source.database) tables.set(relation, source);
+  }
+  return tables;
+}
+
+export function columnIn(tables: readonly DataSource[], uid: number): WrittenColumn | undefined {
+  for (const target of tables) {
+    const at = target.columns.findIndex((column) => column.uid === uid);
+    if (at >= 0) return { target, offset: target.offsets[at] ?? -1 };
+  }
+  return undefined;
+}
+
+/** Adds to `changed` the columns that the plan computes from it, and returns it. */
+export function changingWith(plan: LogicalPlan, changed: Set<number>): Set<number> {
+  for (const child of childrenOf(plan)) changingWith(child, changed);
+  if (plan.kind === 'projection') {
+    for (const [i, { uid }] of plan.columns.entries()) {
+      if (touches(plan.expressions[i] as Expression, changed)) changed.add(uid);
+    }
+  } else if (plan.kind === 'apply') {
+    const isCorrelated = [...freeUids(plan.right)].some((uid) => changed.has(uid));
+    if (isCorrelated || expressionsOf(plan).some((expression) => touches(expression, changed))) {
+      const passed = uidsOf(plan.left.columns);
+      for (const { uid } of plan.columns) if (!passed.has(uid)) changed.add(uid);
+    }
+  }
+  return changed;
+}
+
+/**
+ * Returns a view's checks for `target`, or undefined if one needs columns of another table. `changing` holds the
+ * columns that an UPDATE may change. A condition over other columns held before the update and so needs no check.
+ */
+export function viewChecks(
+  { database, view, checked }: MergedView,
+  target: DataSource,
+  changing?: ReadonlySet<number>,
+): readonly ViewCheck[] | undefined {
+  const checks: ViewCheck[] = [];
+  for (const condition of checked) {
+    let isWhole = true;
+    const own = rewrite(condition, (node) => {
+      if (node.kind !== 'column') return undefined;
+      const found = columnIn([target], node.index);
+      if (found === undefined) isWhole = false;
+      return { ...node, index: found?.offset ?? -1 };
+    });
+    if (isWhole) checks.push({ database, view: view.name, condition: own });
+    else if (changing === undefined || touches(condition, changing)) return undefined;
+  }
+  return checks;
+}

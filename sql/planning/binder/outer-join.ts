@@ -1,0 +1,153 @@
+/**
+ * Builds outer joins, whose ON clause may have subqueries and stored function calls. One that refers to only one side is
+ * applied to that side. Otherwise the inner side is evaluated again for each outer row.
+ */
+
+import { coercibilityOf, type Expression, fieldTypes, resolveWindowFunction } from '../../../engine/index.ts';
+import { columnOf, isVolatile, rewrite, touches, uidsOf } from '../plan/expressions.ts';
+import type { CteDefinition, LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
+import {
+  apply,
+  applyPending,
+  join,
+  keep,
+  nullableColumns,
+  type PendingApply,
+  project,
+  select,
+  unionAll,
+} from '../plan/plan-builders.ts';
+import type { BindContext } from './bind-context.ts';
+import { columnsOfApply, partitionApplies } from './block-expressions.ts';
+import { needingPlace } from './evaluation-order.ts';
+import { outputUids, readsInBranch } from './evaluation-steps.ts';
+
+export function outerJoin(
+  context: BindContext,
+  outer: LogicalPlan,
+  inner: LogicalPlan,
+  conditions: readonly Expression[],
+  applies: readonly PendingApply[],
+): LogicalPlan {
+  if (applies.length === 0) return join('left', outer, inner, conditions);
+  const [ofOuter, others] = partitionApplies(applies, () => false, uidsOf(inner.columns));
+  const outerUids = new Set([...uidsOf(outer.columns), ...outputUids(ofOuter)]);
+  const innerUids = new Set([...uidsOf(inner.columns), ...outputUids(others)]);
+  const placed = needingPlace(context, applies, conditions);
+  const results = outputUids(placed.keys());
+  const needsPair =
+    others.some((one) => [...columnsOfApply(one)].some((uid) => outerUids.has(uid))) ||
+    conditions.some((one) => touches(one, outerUids) && touches(one, innerUids) && readsInBranch(one, results));
+  if (needsPair) {
+    const early = ofOuter.filter((one) => !placed.has(one));
+    const late = applies.filter((one) => !early.includes(one));
+    const matches = keep(select(applyPending(inner, late), conditions), inner.columns);
+    return apply(applyPending(outer, early), matches, { kind: 'join', outer: true, conditions: [] }, matches.columns);
+  }
+  const left = computeOperands(context, applyPending(outer, ofOuter), conditions, results, innerUids);
+  const right = computeOperands(
+    context,
+    applyPending(inner, others),
+    left.conditions,
+    results,
+    uidsOf(left.plan.columns),
+  );
+  return join('left', left.plan, right.plan, right.conditions);
+}
+
+/**
+ * Builds a full outer join: the left join, followed by the right rows that are not in it. The right rows are numbered,
+ * and they and the left join are materialized, so each side and the condition are evaluated only once. The result has
+ * the columns of both sides, in their order but with new uids.
+ */
+export function fullOuterJoin(
+  context: BindContext,
+  left: LogicalPlan,
+  right: LogicalPlan,
+  conditions: readonly Expression[],
+  applies: readonly PendingApply[],
+): LogicalPlan {
+  const fresh = (columns: readonly PlanColumn[]): PlanColumn[] =>
+    columns.map((column) => ({ ...column, uid: context.nextUid() }));
+  const read = (definition: CteDefinition, columns: readonly PlanColumn[]): LogicalPlan => ({
+    kind: 'cte-reference',
+    definition,
+    alias: definition.name,
+    columns,
+  });
+  const last = (plan: LogicalPlan): Expression => columnOf(plan.columns.at(-1) as PlanColumn);
+
+  const numbered = withRowNumbers(context, right);
+  const copies = project(numbered, fresh(numbered.columns), numbered.columns.map(columnOf));
+  const rightRows: CteDefinition = { name: 'right side', plan: copies, references: 2 };
+  // The conditions refer to the right side by its own uids.
+  const joined = outerJoin(context, left, read(rightRows, numbered.columns), conditions, applies);
+  const pairs = keep(joined, [...left.columns, ...nullableColumns(numbered.columns)]);
+  const leftJoin: CteDefinition = { name: 'left join', plan: pairs, references: 2 };
+
+  const columns = fresh(nullableColumns([...left.columns, ...right.columns]));
+  const matched = read(leftJoin, fresh(pairs.columns));
+  const [all, used] = [read(rightRows, fresh(numbered.columns)), read(leftJoin, fresh(pairs.columns))];
+  const unmatched = join('anti', all, used, [context.call('=', [last(all), last(used)])]);
+  const nulls = nullableColumns(left.columns).map(({ type }): Expression => ({ kind: 'constant', value: null, type }));
+  const branches = [
+    project(matched, columns, matched.columns.slice(0, -1).map(columnOf)),
+    project(unmatched, columns, [...nulls, ...all.columns.slice(0, -1).map(columnOf)]),
+  ];
+  return unionAll(branches, columns);
+}
+
+function withRowNumbers(context: BindContext, child: LogicalPlan): LogicalPlan {
+  const descriptor = resolveWindowFunction('row_number', [], {}, context.resolveOptions);
+  const uid = context.nextUid();
+  const columns = [...child.columns, { uid, type: descriptor.type, name: descriptor.name }];
+  return {
+    kind: 'window',
+    child,
+    columns,
+    partitionBy: [],
+    orderBy: [],
+    frame: undefined,
+    calls: [{ uid, descriptor }],
+  };
+}
+
+/**
+ * Makes one side compute the parts of the conditions that read `results` but nothing of the other side. It computes them
+ * only for the rows that pass the earlier conditions on that side. Returns the conditions that read the computed columns.
+ */
+function computeOperands(
+  context: BindContext,
+  side: LogicalPlan,
+  conditions: readonly Expression[],
+  results: ReadonlySet<number>,
+  otherSide: ReadonlySet<number>,
+): { readonly plan: LogicalPlan; readonly conditions: readonly Expression[] } {
+  const own = new Set(side.columns.map(({ uid }) => uid).filter((uid) => results.has(uid)));
+  if (own.size === 0) return { plan: side, conditions };
+  const kept = side.columns.filter(({ uid }) => !own.has(uid));
+  const columns: PlanColumn[] = [];
+  const values: Expression[] = [];
+  const passed: Expression[] = [];
+  const computed = (node: Expression): Expression | undefined => {
+    if (!touches(node, own) || touches(node, otherSide)) return undefined;
+    const type = { ...node.type, nullable: true };
+    const nothing: Expression = { kind: 'constant', value: null, type: fieldTypes.null() };
+    const guarded = (value: Expression, condition: Expression): Expression => ({
+      kind: 'call',
+      name: 'if',
+      args: [context.call('is true', [condition]), value, nothing],
+      type,
+    });
+    const column: PlanColumn = { uid: context.nextUid(), type, name: 'value' };
+    columns.push(column);
+    values.push(passed.reduceRight(guarded, node));
+    return { ...columnOf(column), coercibility: coercibilityOf(node) };
+  };
+  const rewritten = conditions.map((condition) => {
+    const result = rewrite(condition, computed);
+    if (!touches(condition, otherSide) && !isVolatile(condition)) passed.push(condition);
+    return result;
+  });
+  return { plan: project(side, [...kept, ...columns], [...kept.map(columnOf), ...values]), conditions: rewritten };
+}

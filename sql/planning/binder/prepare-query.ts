@@ -1,0 +1,139 @@
+/**
+ * Turns a query's AST into a physical plan: binding, logical optimization and physical planning. It does no I/O.
+ * `sql/execution/executor` runs the plan.
+ */
+
+import { runToCompletion, type Steps } from '../../../base/index.ts';
+import type { QueryBody, QueryExpression, Select } from '../../../parser/index.ts';
+import { buildPhysical } from '../optimizer/physical-builder.ts';
+import { pushDown } from '../optimizer/push-down.ts';
+import { optimize, rewriteSubqueries } from '../optimizer/rules/optimize.ts';
+import { checkPlanHeight } from '../plan/expansion-limit.ts';
+import type { CteDefinition, FoundRowsOf, LogicalPlan } from '../plan/logical-plan.ts';
+import type { PhysicalPlan } from '../plan/physical-plan.ts';
+import { firstRow } from '../plan/plan-builders.ts';
+import { mapChildren } from '../plan/plan-walk.ts';
+import { BindContext, type BinderSteps, type InitialSubquery, type PlanEnvironment } from './bind-context.ts';
+import { bindMergedView } from './bind-merged-view.ts';
+import { bindQuery } from './bind-query.ts';
+import { bindView } from './bind-view.ts';
+import { type BoundQuery, newBlock, type OutputColumn } from './block.ts';
+import { fixEvaluationOrder } from './evaluation-order.ts';
+import { delayViewCalls } from './late-view-calls.ts';
+
+/** A subquery that is evaluated before the plan. Its value is stored in parameter `slot`. */
+export interface PhysicalInitialSubquery extends Omit<InitialSubquery, 'plan'> {
+  readonly plan: PhysicalPlan;
+}
+
+export interface PreparedPlan {
+  readonly plan: PhysicalPlan;
+  /** In the order of evaluation: later ones may use earlier ones. */
+  readonly initial: readonly PhysicalInitialSubquery[];
+  /** The total number of parameter slots, including the statement's own. */
+  readonly slotCount: number;
+}
+
+export interface PreparedQuery extends PreparedPlan {
+  /** The value of the MAX_EXECUTION_TIME hint. */
+  readonly maxExecutionTimeMs: number | undefined;
+  readonly hasLimit: boolean;
+  readonly output: readonly OutputColumn[];
+  readonly context: BindContext;
+}
+
+const steps: BinderSteps = { query: bindQuery, view: bindView, mergedView: bindMergedView };
+
+export function newBindContext(environment: PlanEnvironment): BindContext {
+  return new BindContext(environment, steps);
+}
+
+export function prepareQuery(query: QueryExpression, environment: PlanEnvironment): PreparedQuery {
+  return runToCompletion(prepareInSteps(query, environment));
+}
+
+export function* prepareInSteps(query: QueryExpression, environment: PlanEnvironment): Steps<PreparedQuery> {
+  const context = newBindContext(environment);
+  context.leadingSelect = leadingSelect(query);
+  context.statement = query;
+  const bound: BoundQuery = context.bindQuery(query, newBlock(undefined, undefined));
+  const found = context.leadingSelect?.calcFoundRows === true ? 'all' : 'limit';
+  const plan = hasLimit(query) ? withFoundRows(bound.plan, found) : bound.plan;
+  const maxExecutionTimeMs = timeLimit(context);
+  return {
+    ...(yield* planLogical(plan, context)),
+    output: bound.output,
+    context,
+    maxExecutionTimeMs,
+    hasLimit: hasLimit(query),
+  };
+}
+
+/** Returns the first SELECT of a statement, the only one that may have SQL_CALC_FOUND_ROWS. */
+export function leadingSelect(body: QueryBody): Select | undefined {
+  if (body.kind === 'query') return leadingSelect(body.body);
+  if (body.kind === 'set-operation') return leadingSelect(body.left);
+  return body.kind === 'select' ? body : undefined;
+}
+
+/** Returns the MAX_EXECUTION_TIME hint, or undefined if it is absent or 0. */
+function timeLimit({ leadingSelect: select, environment }: BindContext): number | undefined {
+  const hint = select?.hints.find(({ name, argument }) => name === 'MAX_EXECUTION_TIME' && /^\d{1,10}$/.test(argument));
+  if (hint !== undefined) environment.obeyedHints?.add(hint);
+  return Number(hint?.argument ?? 0) || undefined;
+}
+
+function hasLimit(query: QueryExpression): boolean {
+  return query.limit !== undefined || (query.body.kind === 'query' && hasLimit(query.body));
+}
+
+/** Marks the statement's final LIMIT for FOUND_ROWS(). Only the select list can be above it. */
+function withFoundRows(plan: LogicalPlan, found: FoundRowsOf): LogicalPlan {
+  if (plan.kind === 'limit') return { ...plan, found };
+  if (plan.kind === 'apply') return { ...plan, left: withFoundRows(plan.left, found) };
+  return plan.kind === 'projection' ? mapChildren(plan, (child) => withFoundRows(child, found)) : plan;
+}
+
+const keepPlan = (plan: PhysicalPlan): PhysicalPlan => plan;
+
+/** Optimises a bound plan and its initial subqueries. */
+export function* planLogical(logical: LogicalPlan, context: BindContext): Steps<PreparedPlan> {
+  const ctes = new Map<CteDefinition, PhysicalPlan>();
+  const locksRows = context.isWrite || context.lockingReads.size > 0;
+  const build = {
+    optimizer: context,
+    nextSlot: () => context.nextSlot(),
+    ctes,
+    outer: new Map<number, number>(),
+    locksRows,
+  };
+  // The stores have only English month and day names, so other locales disable pushdown.
+  const { environment } = context;
+  const stores = environment.pushDown;
+  const pushes = stores !== undefined && environment.variable('session', 'lc_time_names').value === 'en_US';
+  const place = pushes ? pushDown(context, stores) : keepPlan;
+  const choose = (optimized: LogicalPlan): PhysicalPlan => place(buildPhysical(optimized, build));
+  const initial: PhysicalInitialSubquery[] = [];
+  for (const { plan, ...subquery } of [...context.initialSubqueries]) {
+    const needed = subquery.mode === 'exists' ? firstRow(plan) : plan;
+    initial.push({ ...subquery, plan: yield* optimizeAndChoose(needed, context, choose) });
+  }
+  return { plan: yield* optimizeAndChoose(logical, context, choose), initial, slotCount: context.slotCount };
+}
+
+function* optimizeAndChoose(
+  bound: LogicalPlan,
+  context: BindContext,
+  choose: (optimized: LogicalPlan) => PhysicalPlan,
+): Steps<PhysicalPlan> {
+  const trace = context.environment.trace?.bind(context.environment);
+  checkPlanHeight(bound);
+  yield;
+  trace?.('bound', bound);
+  const ordered = fixEvaluationOrder(context.hasStoredCalls ? delayViewCalls(bound, context) : bound, context);
+  const optimized = optimize(rewriteSubqueries(ordered, context, trace), context, trace);
+  yield;
+  const chosen = choose(optimized);
+  yield;
+  return chosen;
+}

@@ -1,0 +1,43 @@
+/**
+ * Validates the recursive part of a common table expression. It sees only the rows of the previous iteration, so
+ * constructs that need all rows are rejected.
+ */
+
+import { sqlErrors } from '../../../engine/index.ts';
+import type * as ast from '../../../parser/index.ts';
+import { hasAggregate } from './ast-walk.ts';
+
+/** Counts the references to the table in an AST. */
+export function mentionsOf(node: unknown, name: string): number {
+  if (node === null || typeof node !== 'object' || node instanceof Uint8Array) return 0;
+  const isIt = 'kind' in node && node.kind === 'table' && 'table' in node && isNamed(node as ast.BaseTable, name);
+  return Object.values(node).reduce((count: number, item) => count + mentionsOf(item, name), isIt ? 1 : 0);
+}
+
+function isNamed({ table }: ast.BaseTable, name: string): boolean {
+  return table.schema === undefined && table.name.name === name;
+}
+
+/** Throws 3575, 3576 and 3577. */
+export function checkRecursiveStep(step: ast.QueryBody, name: string): void {
+  if (step.kind === 'query') checkRecursiveStep(step.body, name);
+  if (step.kind !== 'select') return;
+  const mentions = mentionsOf(step, name);
+  if (mentions === 0) return;
+  const places = step.from.flatMap((reference) => placesOf(reference, name, false));
+  if (mentions > 1 || places.length === 0) throw sqlErrors.cteRecursiveRequiresSingleReference(name);
+  const aggregates = step.items.some((item) => item.kind === 'expression' && hasAggregate(item.expression));
+  if (aggregates || step.groupBy !== undefined || step.qualify !== undefined)
+    throw sqlErrors.cteRecursiveForbidsAggregation(name);
+  if (places.includes('optional')) throw sqlErrors.cteRecursiveForbiddenJoinOrder(name);
+}
+
+/** Lists the direct references to the table in FROM. `optional` means the NULL-extended side of an outer join. */
+function placesOf(reference: ast.TableReference, name: string, isOptional: boolean): ('optional' | 'required')[] {
+  if (reference.kind === 'table') return isNamed(reference, name) ? [isOptional ? 'optional' : 'required'] : [];
+  if (reference.kind !== 'join') return [];
+  return [
+    ...placesOf(reference.left, name, isOptional || reference.type === 'right' || reference.type === 'full'),
+    ...placesOf(reference.right, name, isOptional || reference.type === 'left' || reference.type === 'full'),
+  ];
+}

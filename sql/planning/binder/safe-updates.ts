@@ -1,0 +1,110 @@
+/**
+ * Implements sql_safe_updates: an UPDATE or DELETE without LIMIT must have an indexable condition. The check is whether
+ * an index could be used, not whether the plan uses one, so a statement is never rejected just because its table is
+ * small.
+ */
+
+import { type Expression, type IndexInfo, sqlErrors } from '../../../engine/index.ts';
+import { touches, uidsOf } from '../plan/expressions.ts';
+import { childrenOf, type DataSource, type LogicalPlan } from '../plan/logical-plan.ts';
+import type { BindContext } from './bind-context.ts';
+
+/** The comparisons that can become an index range, including negated ones. */
+const RANGES: ReadonlySet<string> = new Set([
+  '=',
+  '<=>',
+  '<>',
+  '<',
+  '<=',
+  '>',
+  '>=',
+  'in',
+  'between',
+  'is null',
+  'is not null',
+]);
+
+type Keys = ReadonlySet<IndexInfo>;
+const NONE: Keys = new Set();
+
+/** Throws 1175. `plan` holds the conditions of the statement, `targets` the tables whose rows it changes. */
+export function checkSafeUpdate(
+  context: BindContext,
+  plan: LogicalPlan,
+  targets: readonly DataSource[],
+  hasLimit: boolean,
+): void {
+  if (hasLimit || context.environment.variable('session', 'sql_safe_updates').value !== 1) return;
+  const { conditions, quantified } = conditionsOf(plan);
+  for (const target of targets) {
+    const finder = new KeyFinder(target, quantified);
+    if (!conditions.some((condition) => finder.keys(condition).size > 0)) throw sqlErrors.updateWithoutKeyInSafeMode();
+  }
+}
+
+interface Conditions {
+  readonly conditions: readonly Expression[];
+  /** For `IN (SELECT …)` and similar predicates, the comparison that computes a plan column, by uid. */
+  readonly quantified: ReadonlyMap<number, Expression>;
+}
+
+function conditionsOf(plan: LogicalPlan): Conditions {
+  const conditions: Expression[] = [];
+  const quantified = new Map<number, Expression>();
+  const visit = (node: LogicalPlan): void => {
+    if (node.kind === 'selection' || node.kind === 'join') conditions.push(...node.conditions);
+    if (node.kind === 'apply' && node.mode.kind === 'quantified') {
+      const result = node.columns.at(-1);
+      if (result !== undefined) quantified.set(result.uid, node.mode.comparison);
+    }
+    for (const child of childrenOf(node)) visit(child);
+  };
+  visit(plan);
+  return { conditions, quantified };
+}
+
+/** Finds the indexes of one table on which a condition gives a range. */
+class KeyFinder {
+  readonly #target: DataSource;
+  readonly #own: ReadonlySet<number>;
+  readonly #quantified: ReadonlyMap<number, Expression>;
+
+  constructor(target: DataSource, quantified: ReadonlyMap<number, Expression>) {
+    this.#target = target;
+    this.#own = uidsOf(target.columns);
+    this.#quantified = quantified;
+  }
+
+  keys(condition: Expression): Keys {
+    if (condition.kind === 'column') {
+      const comparison = this.#quantified.get(condition.index);
+      return comparison === undefined ? NONE : this.keys(comparison);
+    }
+    if (condition.kind !== 'call') return NONE;
+    const { name, args } = condition;
+    if (name === 'not') return args[0] === undefined ? NONE : this.keys(args[0]);
+    if (name === 'and') return new Set(args.flatMap((arg) => [...this.keys(arg)]));
+    if (name === 'or') return args.map((arg) => this.keys(arg)).reduce(intersection);
+    if (name === 'like') return this.#ledBy(args[0]);
+    return RANGES.has(name) ? this.#compared(args) : NONE;
+  }
+
+  /** Handles a comparison between a column and operands that do not depend on the row. */
+  #compared(args: readonly Expression[]): Keys {
+    const [first, ...others] = args;
+    if (!others.some((other) => touches(other, this.#own))) return this.#ledBy(first);
+    return others.length === 1 && first !== undefined && !touches(first, this.#own) ? this.#ledBy(others[0]) : NONE;
+  }
+
+  #ledBy(column: Expression | undefined): Keys {
+    if (column?.kind !== 'column') return NONE;
+    const at = this.#target.columns.findIndex(({ uid }) => uid === column.index);
+    const offset = this.#target.offsets[at];
+    const { indexes } = this.#target.table;
+    return new Set(indexes.filter(({ state, columns }) => state === 'public' && columns[0]?.columnOffset === offset));
+  }
+}
+
+function intersection(left: Keys, right: Keys): Keys {
+  return new Set([...left].filter((key) => right.has(key)));
+}

@@ -1,0 +1,64 @@
+/** The aliases of a select list, through which GROUP BY, HAVING, ORDER BY and subqueries reference its expressions. */
+
+import { type Expression, type SqlWarning, sqlErrors } from '../../../engine/index.ts';
+import type * as ast from '../../../parser/index.ts';
+import { sameExpression } from '../plan/expressions.ts';
+import type { ClauseName } from './scope.ts';
+
+export class SelectAliases {
+  /** The select list. The items from `#next` on are not bound yet. */
+  #coming: readonly ast.SelectItem[] = [];
+  #next = 0;
+  /** By lower-case name; several if more than one item has the name. */
+  readonly #named = new Map<string, Expression[]>();
+
+  /**
+   * The expressions that are not FROM columns, although they may be plan columns, such as aggregates and subqueries.
+   */
+  readonly #computed = new Set<Expression>();
+
+  add(name: string, expression: Expression, isComputed: boolean): void {
+    if (isComputed) this.#computed.add(expression);
+    const key = name.toLowerCase();
+    const known = this.#named.get(key);
+    if (known === undefined) this.#named.set(key, [expression]);
+    else known.push(expression);
+  }
+
+  /** Records that the items from `next` on are not bound yet. */
+  comes(items: readonly ast.SelectItem[], next: number): void {
+    this.#coming = items;
+    this.#next = next;
+  }
+
+  /** Throws 1247 for a forward reference to a later item. */
+  refuseComing(name: string): void {
+    const isNamed = this.#coming
+      .slice(this.#next)
+      .some((item) => item.kind === 'expression' && item.name.toLowerCase() === name.toLowerCase());
+    if (isNamed) throw sqlErrors.illegalReference(name, 'forward reference in item list');
+  }
+
+  /** Warns if a name resolved to a column although the select list has a different expression under that name. */
+  warnOfAnother(column: Expression, name: string, clause: ClauseName, warnings: SqlWarning[]): void {
+    const found = this.#named.get(name.toLowerCase()) ?? [];
+    if (found.length === 0 || found.some((other) => sameExpression(other, column))) return;
+    const { errno, message } = sqlErrors.nonUniq(name, clause);
+    warnings.push({ level: 'Warning', errno, message });
+  }
+
+  /**
+   * Returns the first computed expression with that name, or else the only column. Throws 1052 if several columns have
+   * the name.
+   */
+  find(name: string, clause: ClauseName): Expression | undefined {
+    let column: Expression | undefined;
+    for (const expression of this.#named.get(name.toLowerCase()) ?? []) {
+      if (column !== undefined && sameExpression(column, expression)) continue;
+      if (expression.kind !== 'column' || this.#computed.has(expression)) return expression;
+      if (column !== undefined) throw sqlErrors.nonUniq(name, clause);
+      column = expression;
+    }
+    return column;
+  }
+}

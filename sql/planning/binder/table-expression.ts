@@ -1,0 +1,58 @@
+/** Binds expressions over one table row: defaults, generated columns and checks. They reference columns by offset. */
+
+import type { ColumnInfo, Expression } from '../../../engine/index.ts';
+import type * as ast from '../../../parser/index.ts';
+import { parseExpression } from '../../../parser/index.ts';
+import type { RowBinder } from '../../schema/table/table-rules.ts';
+import type { PlanEnvironment } from './bind-context.ts';
+import { ExpressionBinder } from './bind-expression.ts';
+import { newBlock } from './block.ts';
+import { newBindContext } from './prepare-query.ts';
+import { type ClauseName, FromScope } from './scope.ts';
+
+/** Throws 1054 for an unknown column. */
+export function bindRowExpression(
+  node: ast.Expression,
+  tableName: string,
+  columns: readonly ColumnInfo[],
+  environment: PlanEnvironment,
+  clause: ClauseName = 'field list',
+): Expression {
+  const relation = { alias: tableName, database: '' };
+  const scope = FromScope.of(
+    columns.map((column) => ({
+      uid: column.offset,
+      type: column.type,
+      name: column.name,
+      relation,
+      origin: undefined,
+      hidden: false,
+    })),
+    relation,
+  );
+  const context = newBindContext({ ...environment, parameterTypes: [], isForAllSessions: true });
+  context.isOfTable = true;
+  const binder = new ExpressionBinder({
+    context,
+    block: newBlock(undefined, undefined, scope),
+    clause,
+    applies: [],
+    fixLiterals: true,
+  });
+  return binder.bind(node);
+}
+
+/** Like `bindRowExpression`, but from the SQL text stored in the schema. */
+export function bindRowText(
+  text: string,
+  tableName: string,
+  columns: readonly ColumnInfo[],
+  environment: PlanEnvironment,
+): Expression {
+  return bindRowExpression(parseExpression(text), tableName, columns, environment);
+}
+
+/** Returns the binder that the table layer uses for defaults, generated columns and checks. */
+export function rowBinder(environment: PlanEnvironment): RowBinder {
+  return (table, text) => bindRowText(text, table.name, table.columns, environment);
+}

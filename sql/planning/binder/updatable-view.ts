@@ -1,0 +1,71 @@
+/** Decides from a view's SELECT whether the view is updatable. */
+
+import type { TableInfo, ViewInfo } from '../../../engine/index.ts';
+import {
+  parse,
+  type QueryExpression,
+  type Select,
+  type TableName,
+  type TableReference,
+} from '../../../parser/index.ts';
+
+/** The maximum nesting depth of views. */
+const MAX_DEPTH = 32;
+
+/**
+ * Returns the view's SELECT if its rows correspond one to one to base table rows. Returns undefined if it uses
+ * grouping, set operations, LIMIT or the like.
+ */
+export function mergeableSelect(view: ViewInfo): Select | undefined {
+  if (view.algorithm === 'TEMPTABLE') return undefined;
+  const statement = parse(view.select, {});
+  return statement.kind === 'query' ? rowsOfTables(statement) : undefined;
+}
+
+function rowsOfTables({ with: ctes, body, limit }: QueryExpression): Select | undefined {
+  if (ctes !== undefined || limit !== undefined) return undefined;
+  if (body.kind === 'query') return body.orderBy.length === 0 ? rowsOfTables(body) : undefined;
+  if (body.kind !== 'select' || body.from.length === 0) return undefined;
+  const { distinct, groupBy, having, windows, items } = body;
+  if (distinct || groupBy !== undefined || having !== undefined || windows.length > 0) return undefined;
+  if (body.qualify !== undefined || body.from.some(hasOuterJoin)) return undefined;
+  return items.some((item) => item.kind === 'expression' && combinesRows(item.expression)) ? undefined : body;
+}
+
+function hasOuterJoin(reference: TableReference): boolean {
+  if (reference.kind !== 'join') return false;
+  const { type, left, right } = reference;
+  return type === 'left' || type === 'right' || type === 'full' || hasOuterJoin(left) || hasOuterJoin(right);
+}
+
+/** Returns whether some base table column can be changed through the view. `find` looks up tables and views. */
+export function isUpdatable(
+  view: ViewInfo,
+  database: string,
+  find: (database: string, name: string) => TableInfo | undefined,
+  depth = 0,
+): boolean {
+  const select = depth < MAX_DEPTH ? mergeableSelect(view) : undefined;
+  if (select?.items.some((item) => item.kind === 'wildcard' || item.expression.kind === 'column') !== true)
+    return false;
+  return tablesIn(select.from).some(({ schema, name }) => {
+    const table = find(schema?.name ?? database, name.name);
+    if (table?.view === undefined) return table !== undefined;
+    return isUpdatable(table.view, schema?.name ?? database, find, depth + 1);
+  });
+}
+
+export function tablesIn(references: readonly TableReference[]): readonly TableName[] {
+  return references.flatMap((reference) => {
+    if (reference.kind === 'table') return [reference.table];
+    return reference.kind === 'join' ? tablesIn([reference.left, reference.right]) : [];
+  });
+}
+
+/** Returns whether the expression has an aggregate or window function outside its subqueries. */
+function combinesRows(value: unknown): boolean {
+  if (value === null || typeof value !== 'object' || value instanceof Uint8Array) return false;
+  if ('kind' in value && value.kind === 'query') return false;
+  if ('kind' in value && (value.kind === 'aggregate' || value.kind === 'window-function')) return true;
+  return Object.values(value).some(combinesRows);
+}

@@ -1,0 +1,79 @@
+/**
+ * INSERT … SELECT … ON DUPLICATE KEY UPDATE may read source columns that are not in the select list. This module
+ * appends them to the list, after the inserted columns.
+ */
+
+import type { FieldType } from '../../../engine/index.ts';
+import type * as ast from '../../../parser/index.ts';
+import { displayName, FromScope, type Relation, type ScopeColumn } from './scope.ts';
+
+export interface UpsertSource {
+  readonly query: ast.QueryExpression;
+  readonly added: readonly ast.ColumnReference[];
+}
+
+/**
+ * `isOwn` returns whether a name refers to the target table. Grouped queries and set operations get no extra columns.
+ */
+export function upsertSource(
+  query: ast.QueryExpression,
+  assignments: readonly ast.Assignment[],
+  isOwn: (reference: ast.ColumnReference) => boolean,
+): UpsertSource {
+  const { body } = query;
+  if (assignments.length === 0 || body.kind !== 'select' || body.distinct || isGrouped(body)) {
+    return { query, added: [] };
+  }
+  const named = new Map<string, ast.ColumnReference>();
+  for (const reference of assignments.flatMap(({ value }) => referencesOf(value))) {
+    if (!isOwn(reference)) named.set(displayName(reference).toLowerCase(), reference);
+  }
+  const added = [...named.values()];
+  const items = added.map((expression) => ({
+    kind: 'expression' as const,
+    expression,
+    alias: undefined,
+    name: expression.name.name,
+  }));
+  return { query: { ...query, body: { ...body, items: [...body.items, ...items] } }, added };
+}
+
+function isGrouped({ groupBy, items }: ast.Select): boolean {
+  return groupBy !== undefined || hasAggregate(items);
+}
+
+function hasAggregate(node: unknown): boolean {
+  if (Array.isArray(node)) return node.some(hasAggregate);
+  if (node === null || typeof node !== 'object' || node instanceof Uint8Array) return false;
+  const kind = 'kind' in node ? node.kind : undefined;
+  if (kind === 'aggregate' && (node as ast.AggregateFunction).over === undefined) return true;
+  return kind !== 'query' && Object.values(node).some(hasAggregate);
+}
+
+/** Returns the column references of an expression, excluding those in subqueries. */
+function referencesOf(node: unknown): ast.ColumnReference[] {
+  if (Array.isArray(node)) return node.flatMap(referencesOf);
+  if (node === null || typeof node !== 'object' || node instanceof Uint8Array) return [];
+  const kind = 'kind' in node ? node.kind : undefined;
+  if (kind === 'column') return [node as ast.ColumnReference];
+  if (kind === 'query' || kind === 'inserted-value' || kind === 'default') return [];
+  return Object.values(node).flatMap(referencesOf);
+}
+
+/** Returns the scope of the appended columns, with uids starting at `base`. */
+export function addedScope(
+  added: readonly ast.ColumnReference[],
+  types: readonly FieldType[],
+  base: number,
+): FromScope {
+  const relations = new Map<string, Relation>();
+  const columns = added.map((reference, i): ScopeColumn => {
+    const alias = reference.table?.name ?? '';
+    const relation = relations.get(alias) ?? { alias, database: '' };
+    relations.set(alias, relation);
+    const type = types[i] as FieldType;
+    return { uid: base + i, type, name: reference.name.name, relation, origin: undefined, hidden: false };
+  });
+  const visible = columns.filter(({ relation }) => relation.alias === '');
+  return new FromScope(columns, visible, [...relations.values()]);
+}

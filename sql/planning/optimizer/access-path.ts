@@ -1,0 +1,381 @@
+/**
+ * Access path selection: finds the index ranges that a table's conditions allow. For each index, the leading columns
+ * that have an equality or IN list form a set of key prefixes. Conditions on the following columns become a lower and
+ * upper bound, or are expanded to ranges at execution. A range may be wider than its conditions (type conversions,
+ * prefix indexes), so every condition that the ranges do not cover exactly remains as a filter.
+ */
+
+import {
+  type Expression,
+  type FieldType,
+  fieldTypes,
+  type IndexColumn,
+  type IndexInfo,
+  lacksSpatialEntries,
+  needsRestoredData,
+  type TableInfo,
+} from '../../../engine/index.ts';
+import { listedParts } from '../plan/key-ranges.ts';
+import { childrenOf, type DataSource, type LogicalPlan, type SortItem } from '../plan/logical-plan.ts';
+import {
+  type ArraySearch,
+  findsRecords,
+  type KeyAccess,
+  type KeyCondition,
+  type KeyPoint,
+  type KeyRanges,
+  type KeySkipping,
+  type WindowSearch,
+} from '../plan/physical-plan.ts';
+import { nodesOf } from '../plan/plan-walk.ts';
+import type { KeyFact } from './column-conditions.ts';
+import { COLUMNAR_ROW, SEEK_COST, scannedRowCost } from './cost-units.ts';
+import { MAX_RANGES, rangeCount, rangesAfterPoints } from './index-conditions.ts';
+import { rowsInRanges } from './key-cardinality.ts';
+
+export interface AccessPath {
+  /** Undefined for a table scan in handle order. */
+  readonly index: IndexInfo | undefined;
+  readonly ranges: KeyRanges;
+  /** Set if a full-text search supplies the rows. The ranges are then ignored. */
+  readonly search?: TextSearchAccess | undefined;
+  readonly array?: ArraySearch | undefined;
+  readonly window?: WindowSearch | undefined;
+  readonly merged?: readonly KeyAccess[] | undefined;
+  readonly skipping?: KeySkipping | undefined;
+  /** Every part of a unique key equals a single value, so there is at most one row. */
+  readonly isPoint: boolean;
+  /** The number of keys, if the ranges are a list of whole keys of a unique index. */
+  readonly listedKeys?: number | undefined;
+  readonly covering: boolean;
+  /** The conditions that the ranges do not cover exactly. */
+  readonly residual: readonly Expression[];
+  readonly estimatedRows: number;
+  readonly cost: number;
+}
+
+export interface TextSearchAccess {
+  readonly number: number;
+  readonly match: Expression;
+  /** See `PhysicalScan`. */
+  readonly readsAllIf: Expression | undefined;
+}
+
+/** Returns the scan direction in which the path delivers `order` within each partition, or undefined if it cannot. */
+export function providesOrder(
+  source: DataSource,
+  path: AccessPath,
+  order: readonly SortItem[],
+): 'forward' | 'reverse' | undefined {
+  if (readsColumns(source)) return undefined;
+  if (path.isPoint) return 'forward';
+  if (path.search !== undefined || findsRecords(path)) return undefined;
+  const { parts, isUnique } = entryOrder(source.table, path.index);
+  // Rows arrive in the order of the whole key. Parts that are fixed to one value can be skipped.
+  const fixed = new Set(path.ranges.points.flatMap(({ values }, i) => (values.length === 1 ? [parts[i]?.offset] : [])));
+  let at = 0;
+  let direction: 'forward' | 'reverse' | undefined;
+  for (const item of order) {
+    if (item.expression.kind !== 'column') return undefined;
+    const offset = offsetOf(source, item.expression.index);
+    if (offset === undefined) return undefined;
+    if (fixed.has(offset)) continue;
+    while (fixed.has(parts[at]?.offset)) at++;
+    // The order is already total, so the remaining items are irrelevant.
+    if (at === parts.length && isUnique) break;
+    const part = parts[at];
+    if (part === undefined || part.offset !== offset || part.prefix) return undefined;
+    const wanted = item.descending === part.descending ? 'forward' : 'reverse';
+    if (direction !== undefined && direction !== wanted) return undefined;
+    direction = wanted;
+    at++;
+  }
+  return direction ?? 'forward';
+}
+
+export interface KeyPart {
+  readonly offset: number;
+  readonly type: FieldType;
+  readonly prefix: boolean;
+  readonly descending: boolean;
+}
+
+/** The key part of a table whose handle is the hidden row id. */
+const ROW_ID: KeyPart = { offset: -1, type: fieldTypes.bigint(), prefix: false, descending: false };
+
+/** Returns the parts of an index, or of the clustered primary key. A hidden row id has none. */
+export function keyParts(table: TableInfo, index: IndexInfo | undefined): readonly KeyPart[] {
+  const chosen = index ?? clusteredKey(table);
+  return (chosen?.columns ?? []).map((part) => ({
+    offset: part.columnOffset,
+    type: (table.columns[part.columnOffset] as { readonly type: FieldType }).type,
+    prefix: part.prefixLength >= 0,
+    // Rows are stored in ascending order even if the primary key is declared DESC.
+    descending: index !== undefined && part.descending,
+  }));
+}
+
+function clusteredKey(table: TableInfo): IndexInfo | undefined {
+  return hasOwnHandle(table) ? table.indexes.find((candidate) => candidate.primary) : undefined;
+}
+
+/** MySQL's limit on the parts of a key, which also applies to one that is extended by the primary key. */
+const MAX_KEY_PARTS = 16;
+
+/**
+ * Returns the primary key columns that follow the columns of a non-unique index in its entries, and that ranges can
+ * therefore restrict. They end before the first one that is a prefix or that the index has itself.
+ */
+export function suffixColumns(table: TableInfo, index: IndexInfo | undefined): readonly IndexColumn[] {
+  if (index === undefined || index.unique || (index.kind !== 'btree' && index.kind !== 'hash')) return [];
+  if (index.columns.some(({ prefixLength }) => prefixLength >= 0)) return [];
+  const columns = clusteredKey(table)?.columns.slice(0, Math.max(0, MAX_KEY_PARTS - index.columns.length)) ?? [];
+  const end = columns.findIndex(
+    ({ columnOffset, prefixLength }) =>
+      prefixLength >= 0 || index.columns.some((own) => own.columnOffset === columnOffset),
+  );
+  return end < 0 ? columns : columns.slice(0, end);
+}
+
+/** Returns the parts that ranges can restrict: the key parts, followed by those of `suffixColumns`, or the hidden row id. */
+export function rangeParts(table: TableInfo, index: IndexInfo | undefined): readonly KeyPart[] {
+  if (index === undefined && !hasOwnHandle(table)) return [ROW_ID];
+  const parts = keyParts(table, index);
+  const { length } = suffixColumns(table, index);
+  return length === 0 ? parts : [...parts, ...keyParts(table, undefined).slice(0, length)];
+}
+
+/**
+ * Returns whether the entries of the index end with a BIGINT UNSIGNED handle. It is stored as a signed number, so the
+ * values from 2^63 on come first.
+ */
+export function hasUnsignedSuffix(table: TableInfo, index: IndexInfo | undefined): boolean {
+  return hasUnsignedHandle(table) && suffixColumns(table, index).length > 0;
+}
+
+function hasUnsignedHandle(table: TableInfo): boolean {
+  const type = table.pkIsHandle ? keyParts(table, undefined)[0]?.type : undefined;
+  return type?.name === 'bigint' && type.unsigned;
+}
+
+/** Returns whether the order depends on such a handle, which needs a scan that corrects for its encoding. */
+export function ordersByUnsignedSuffix(source: DataSource, { index }: AccessPath, order: readonly SortItem[]): boolean {
+  if (order.length === 0 || !hasUnsignedSuffix(source.table, index)) return false;
+  const handle = keyParts(source.table, undefined)[0]?.offset;
+  return order.some(({ expression }) => expression.kind === 'column' && offsetOf(source, expression.index) === handle);
+}
+
+/** Returns the storage order of an index or of the table: its key parts, followed by the handle. */
+function entryOrder(
+  table: TableInfo,
+  index: IndexInfo | undefined,
+): { readonly parts: readonly KeyPart[]; readonly isUnique: boolean } {
+  const parts = keyParts(table, index);
+  const isWhole = parts.length > 0 && parts.every(({ prefix, type }) => !prefix && !type.nullable);
+  if (isWhole && (index === undefined || index.unique)) return { parts, isUnique: true };
+  const known = new Set(parts.map(({ offset }) => offset));
+  const handle = hasOwnHandle(table) ? keyParts(table, undefined) : [ROW_ID];
+  if (hasUnsignedHandle(table) && !hasUnsignedSuffix(table, index)) return { parts, isUnique: false };
+  return { parts: [...parts, ...handle.filter(({ offset }) => !known.has(offset))], isUnique: true };
+}
+
+/** Returns whether each range is one whole key of a unique index, and so holds at most one row. NULL is not unique. */
+export function hasWholeKeys({ table, index, ranges }: KeyAccess & { readonly table: TableInfo }): boolean {
+  const { points, condition } = ranges;
+  if (index?.unique === false || (points.length === 0 && condition === undefined)) return false;
+  const listed = condition === undefined ? 0 : listedParts(condition, false);
+  const isListed = (position: number): boolean =>
+    points[position]?.nullSafe === false || (listed & (1 << position)) !== 0;
+  return rangeParts(table, index).every(({ prefix }, position) => !prefix && isListed(position));
+}
+
+function hasOwnHandle(table: TableInfo): boolean {
+  return table.pkIsHandle || table.isCommonHandle;
+}
+
+export function offsetOf(source: DataSource, uid: number): number | undefined {
+  const at = source.columns.findIndex((column) => column.uid === uid);
+  return at < 0 ? undefined : source.offsets[at];
+}
+
+/* ------------------------------------------------------------------ paths */
+
+/** Returns whether the table is read from its columnar replica. Locking reads always use the row store. */
+export function readsColumns({ isColumnar, lock }: DataSource): boolean {
+  return isColumnar === true && lock === undefined;
+}
+
+export function readsAnyColumns(plan: LogicalPlan): boolean {
+  return plan.kind === 'data-source' ? readsColumns(plan) : childrenOf(plan).some(readsAnyColumns);
+}
+
+/** Returns whether the plan reads stored tables, and all of them from columnar replicas. */
+export function readsOnlyColumns(plan: LogicalPlan): boolean {
+  let readsAny = false;
+  for (const node of nodesOf(plan)) {
+    if (node.kind !== 'data-source') continue;
+    if (!readsColumns(node)) return false;
+    readsAny = true;
+  }
+  return readsAny;
+}
+
+export function columnarPath({ conditions, estimatedRows }: DataSource): AccessPath {
+  return {
+    index: undefined,
+    ranges: { points: [], low: undefined, high: undefined },
+    isPoint: false,
+    covering: false,
+    residual: conditions,
+    estimatedRows,
+    cost: estimatedRows * COLUMNAR_ROW,
+  };
+}
+
+export function usableIndexes(source: DataSource): readonly IndexInfo[] {
+  const { use, force, ignore } = source.indexHints;
+  const wanted = force ?? use;
+  return source.table.indexes.filter((index) => {
+    const name = index.name.toLowerCase();
+    if (index.state !== 'public' || index.kind === 'fulltext' || lacksSpatialEntries(index)) return false;
+    if (index.primary && hasOwnHandle(source.table)) return false;
+    if (index.invisible && wanted === undefined) return false;
+    if (ignore.includes(name)) return false;
+    return wanted === undefined || wanted.includes(name);
+  });
+}
+
+/** One conjunct of the key condition derived from a filter. */
+export interface Conjunct {
+  readonly condition: KeyCondition;
+  readonly fact: KeyFact;
+}
+
+export function conjunctsOf(facts: readonly KeyFact[]): readonly Conjunct[] {
+  return facts.flatMap((fact) => {
+    const { condition } = fact;
+    const parts = condition.kind === 'and' ? condition.conditions : [condition];
+    return parts.map((part) => ({ condition: part, fact }));
+  });
+}
+
+interface MatchedRanges {
+  readonly ranges: KeyRanges;
+  /** The conjuncts that the ranges cover. */
+  readonly answered: ReadonlySet<Conjunct>;
+  /** An upper bound on the number of ranges. */
+  readonly seeks: number;
+}
+
+/** Returns the ranges that the conjuncts allow for a key with these parts. */
+export function rangesOver(parts: readonly KeyPart[], conjuncts: readonly Conjunct[]): MatchedRanges {
+  const points: KeyPoint[] = [];
+  const answered = new Set<Conjunct>();
+  let alternatives = 1;
+  for (const part of parts) {
+    const equal = pickEquality(conjuncts, part, alternatives);
+    if (equal === undefined) break;
+    const { values, nullSafe } = equal.condition;
+    points.push({ values, nullSafe });
+    alternatives *= values.length;
+    if (!part.prefix) answered.add(equal.conjunct);
+  }
+  const rest = rangesAfterPoints(parts, points.length, conjuncts, alternatives);
+  for (const conjunct of rest.answered) answered.add(conjunct);
+  const ranges: KeyRanges = { points, low: rest.low, high: rest.high, condition: rest.condition };
+  return { ranges, answered, seeks: alternatives * (rest.condition === undefined ? 1 : rangeCount(rest.condition)) };
+}
+
+export function pathOver(source: DataSource, index: IndexInfo | undefined, conjuncts: readonly Conjunct[]): AccessPath {
+  const parts = rangeParts(source.table, index);
+  const { ranges, answered, seeks } = rangesOver(parts, conjuncts);
+  const { points } = ranges;
+  const isUnique = index === undefined ? hasOwnHandle(source.table) : index.unique;
+  const full = isUnique && parts.length > 0 && points.length === parts.length;
+  const isPoint = full && points.every((point) => point.values.length === 1 && !point.nullSafe) && noPrefix(parts);
+  const residual = residualOf(source, conjuncts, answered);
+  const covering = index !== undefined && covers(source, index);
+  const offsets = parts.map(({ offset }) => offset);
+  const found = rowsInRanges(source, offsets, ranges);
+  const perRow = scannedRowCost(index, covering);
+  const listedKeys = hasWholeKeys({ table: source.table, index, ranges }) ? seeks : undefined;
+  const rows = full || listedKeys !== undefined ? Math.min(seeks, found) : found;
+  // A locking read fetches the rows anyway, so a covering index saves nothing.
+  const saved = covering && source.lock === undefined ? 0.1 : 0;
+  const cost = (isPoint ? 0 : SEEK_COST * Math.min(seeks, 100)) + rows * perRow - saved;
+  return { index, ranges, isPoint, listedKeys, covering, residual, estimatedRows: rows, cost };
+}
+
+/** Returns the conditions that must still be evaluated on the rows of the ranges. */
+function residualOf(
+  { conditions }: DataSource,
+  conjuncts: readonly Conjunct[],
+  answered: ReadonlySet<Conjunct>,
+): readonly Expression[] {
+  if (answered.size === 0) return conditions;
+  const open = new Set(conjuncts.filter((conjunct) => !answered.has(conjunct)).map(sourceOf));
+  const exact = new Set([...answered].filter(({ fact }) => fact.exact && !open.has(fact.source)).map(sourceOf));
+  return conditions.filter((condition) => !exact.has(condition));
+}
+
+function sourceOf({ fact }: Conjunct): Expression {
+  return fact.source;
+}
+
+function noPrefix(parts: readonly KeyPart[]): boolean {
+  return parts.every((part) => !part.prefix);
+}
+
+interface Equality {
+  readonly conjunct: Conjunct;
+  readonly condition: Extract<KeyCondition, { kind: 'points' }>;
+}
+
+function pickEquality(conjuncts: readonly Conjunct[], part: KeyPart, alternatives: number): Equality | undefined {
+  let best: Equality | undefined;
+  for (const conjunct of conjuncts) {
+    const { condition } = conjunct;
+    if (condition.kind !== 'points' || condition.part !== part.offset) continue;
+    if (condition.values.length * alternatives > MAX_RANGES) continue;
+    // NULL may be most of a column, so IS NULL is intersected with the other conditions on it.
+    if (condition.nullSafe && conjuncts.some((other) => other !== conjunct && isOnPart(other.condition, part)))
+      continue;
+    // So is a list with a range, which may exclude most of its values.
+    if (condition.values.length > 1 && conjuncts.some((other) => isBoundOn(other.condition, part))) continue;
+    if (best === undefined || condition.values.length < best.condition.values.length) best = { conjunct, condition };
+  }
+  return best;
+}
+
+function isOnPart(condition: KeyCondition, { offset }: KeyPart): boolean {
+  return 'part' in condition && condition.part === offset;
+}
+
+function isBoundOn(condition: KeyCondition, part: KeyPart): boolean {
+  return condition.kind === 'bounds' && isOnPart(condition, part) && (condition.low ?? condition.high) !== undefined;
+}
+
+/** Returns whether the index covers all columns that are read. */
+function covers(source: DataSource, index: IndexInfo): boolean {
+  const held = heldColumns(source.table, index);
+  return source.offsets.every((offset) => held.has(offset));
+}
+
+/**
+ * Returns the offsets of the columns that can be read from an index entry: its full columns and the handle, except
+ * handle strings that the key does not preserve. −1 is the hidden row id.
+ */
+export function heldColumns(table: TableInfo, index: IndexInfo): ReadonlySet<number> {
+  const held = new Set<number>();
+  for (const part of index.columns) {
+    const type = table.columns[part.columnOffset]?.type;
+    if (part.prefixLength < 0 && type !== undefined) held.add(part.columnOffset);
+  }
+  if (!hasOwnHandle(table)) held.add(-1);
+  const primary = hasOwnHandle(table) ? table.indexes.find((candidate) => candidate.primary) : undefined;
+  for (const part of primary?.columns ?? []) {
+    const type = table.columns[part.columnOffset]?.type;
+    if (part.prefixLength < 0 && type !== undefined && !needsRestoredData(type)) held.add(part.columnOffset);
+  }
+  return held;
+}

@@ -1,0 +1,385 @@
+/**
+ * Cardinality estimation: derives the row count of a plan from table statistics, through filters, joins and grouping.
+ */
+
+import type { Expression } from '../../../engine/index.ts';
+import { type ColumnOrigin, type ColumnOrigins, columnOrigins } from '../plan/column-origins.ts';
+import { columnUids, coveredBy, uidsOf } from '../plan/expressions.ts';
+import { uniqueKeys } from '../plan/functional-dependency.ts';
+import {
+  type CteDefinition,
+  childrenOf,
+  type DataSource,
+  type Join,
+  type LogicalPlan,
+  type Selection,
+} from '../plan/logical-plan.ts';
+import { impliedBy } from './rules/implied-conditions.ts';
+import { originOf, selectivityOfAll, shareOf } from './selectivity.ts';
+
+const GROUPS = 0.3;
+const MATCHING = 0.5;
+const UNKNOWN_ROWS = 100;
+const JSON_TABLE_ROWS = 2;
+/** Products of estimates are capped here, so that the costs derived from them stay finite. */
+const MAX_ROWS = 1e100;
+
+const known = new WeakMap<LogicalPlan, number>();
+
+/** Returns a finite number that is not negative, whatever the statistics say. Plans are immutable, so the result is cached. */
+export function estimateRows(plan: LogicalPlan): number {
+  const before = known.get(plan);
+  if (before !== undefined) return before;
+  const estimated = estimate(plan);
+  const rows = estimated >= 0 ? Math.min(estimated, MAX_ROWS) : UNKNOWN_ROWS;
+  known.set(plan, rows);
+  return rows;
+}
+
+function estimate(plan: LogicalPlan): number {
+  switch (plan.kind) {
+    case 'data-source':
+      return estimateSource(plan);
+    case 'virtual-source':
+      return UNKNOWN_ROWS;
+    case 'values':
+      return plan.rows.length;
+    case 'json-table':
+      return JSON_TABLE_ROWS;
+    case 'stored-call':
+    case 'text-search':
+      return 1;
+    case 'selection':
+      return estimateSelection(plan);
+    case 'join':
+      return estimateJoin(plan);
+    case 'apply':
+      return estimateRows(plan.left) * (plan.mode.kind === 'join' ? 10 : 1);
+    case 'aggregation':
+      return plan.groupBy.length === 0 ? 1 : groups(plan.child, plan.groupBy);
+    case 'distinct':
+      return groups(
+        plan.child,
+        plan.columns.map(({ uid, type, name }) => ({ kind: 'column', index: uid, type, name })),
+      );
+    case 'expand':
+      return estimateRows(plan.child) * plan.sets.length;
+    case 'limit': {
+      const rows = estimateRows(plan.child);
+      return plan.count.kind === 'constant' ? Math.min(rows, Number(plan.count.value)) : Math.min(rows, 100);
+    }
+    case 'set-operation':
+      return plan.children.reduce((rows, child) => rows + estimateRows(child), 0);
+    case 'cte-reference':
+      return estimateDefinition(plan.definition);
+    case 'recursive-cte':
+      return estimateRows(plan.seed) * 10;
+    case 'max-one-row':
+      return 1;
+    default:
+      return estimateRows(plan.child);
+  }
+}
+
+function estimateDefinition(definition: CteDefinition): number {
+  const plan = definition.estimated ?? definition.plan;
+  return plan === undefined ? UNKNOWN_ROWS : estimateRows(plan);
+}
+
+/** IS NULL on the optional side of an outer join also passes the rows without a match, which statistics do not show. */
+function estimateSelection({ child, conditions }: Selection): number {
+  const origins = columnOrigins(child);
+  const others: Expression[] = [];
+  let rows = estimateRows(child);
+  for (const condition of conditions) {
+    const [column] = condition.kind === 'call' && condition.name === 'is null' ? condition.args : [];
+    const unmatched = column?.kind === 'column' ? unmatchedShare(child, column.index) : undefined;
+    if (unmatched === undefined) others.push(condition);
+    else rows *= unmatched + (1 - unmatched) * shareOf(condition, origins);
+  }
+  return Math.max(1, rows * selectivityOfAll(others, origins));
+}
+
+/** Returns the fraction of rows in which an outer join has filled the column with NULL, or undefined without one. */
+function unmatchedShare(plan: LogicalPlan, uid: number): number | undefined {
+  const hasColumn = ({ columns }: LogicalPlan): boolean => columns.some((column) => column.uid === uid);
+  if (plan.kind === 'projection') {
+    const expression = plan.expressions[plan.columns.findIndex((column) => column.uid === uid)];
+    return expression?.kind === 'column' ? unmatchedShare(plan.child, expression.index) : undefined;
+  }
+  if (plan.kind === 'join' && plan.type === 'left' && hasColumn(plan.right)) {
+    const [left, right] = sidesOf(plan);
+    return (left.rows * unmatchedLeft(left, right, plan.conditions)) / Math.max(1, estimateRows(plan));
+  }
+  const input = childrenOf(plan).find(hasColumn);
+  return input && unmatchedShare(input, uid);
+}
+
+/* ------------------------------------------------------------------ tables */
+
+function estimateSource(source: DataSource): number {
+  const { conditions, figures } = source;
+  const fixed = new Set<number>();
+  for (const condition of conditions) {
+    if (condition.kind !== 'call' || condition.name !== '=') continue;
+    for (const uid of columnUids(condition)) {
+      const at = source.columns.findIndex((column) => column.uid === uid);
+      if (at >= 0) fixed.add(source.offsets[at] as number);
+    }
+  }
+  if (uniqueKeys(source.table).some((key) => key.every((offset) => fixed.has(offset)))) return 1;
+  return Math.max(1, figures.rows * selectivityOfAll(conditions, columnOrigins(source)));
+}
+
+/* ------------------------------------------------------------------ joins */
+
+/** One input of a join. `rows` may be lower than the plan's own estimate if more is known. */
+export interface JoinSide {
+  readonly plan: LogicalPlan;
+  readonly rows: number;
+  /** The rows that other joins will leave of it, if they are fewer. */
+  readonly leftByOthers?: number | undefined;
+}
+
+function sidesOf({ left, right }: Join): readonly [JoinSide, JoinSide] {
+  return [
+    { plan: left, rows: estimateRows(left) },
+    { plan: right, rows: estimateRows(right) },
+  ];
+}
+
+function estimateJoin(plan: Join): number {
+  const [left, right] = sidesOf(plan);
+  if (plan.type === 'inner') return joinRows(left, right, plan.conditions);
+  if (plan.type === 'left') return Math.max(left.rows, joinRows(left, right, plan.conditions));
+  if (plan.type === 'anti') return Math.max(1, left.rows * unmatchedLeft(left, right, plan.conditions));
+  const matching = left.rows * matchingShare(left, right, plan.conditions);
+  return Math.max(1, plan.type === 'semi' ? matching : left.rows - matching);
+}
+
+/** Estimates the row count of an inner join. */
+export function joinRows(left: JoinSide, right: JoinSide, conditions: readonly Expression[]): number {
+  return Math.max(1, passingPairs(left, right, conditions));
+}
+
+/** Returns the fraction of all pairs of rows that satisfy the conditions of an inner join. */
+export function joinSelectivity(left: JoinSide, right: JoinSide, conditions: readonly Expression[]): number {
+  return passingPairs(left, right, conditions) / Math.max(1, left.rows * right.rows);
+}
+
+function passingPairs(left: JoinSide, right: JoinSide, conditions: readonly Expression[]): number {
+  const others: Expression[] = [];
+  const pairs = new Map<DataSource, Map<DataSource, ColumnPair[]>>();
+  for (const condition of conditions) {
+    const pair = columnPair(condition, left.plan, right.plan);
+    if (pair === undefined) others.push(condition);
+    else pairsOf(pairs, pair).push(pair);
+  }
+  let rows = left.rows * right.rows;
+  for (const [one, byOther] of pairs) {
+    for (const [other, equal] of byOther) {
+      const ofLeft = equal.map((pair) => pair.left.offset);
+      const ofRight = equal.map((pair) => pair.right.offset);
+      const [only, second] = equal;
+      const [inLeft, inRight] = only === undefined || second !== undefined ? [1, 1] : relevantShares(only, left, right);
+      const stored = Math.max(
+        combinations(one, ofLeft, left.rows) * inLeft,
+        combinations(other, ofRight, right.rows) * inRight,
+      );
+      const allowed = equal.reduce((product, pair) => product * valuesAllowedOnBothSides(pair), 1);
+      rows /= Math.max(1, Math.min(stored, allowed));
+    }
+  }
+  if (others.length === 0) return rows;
+  const origins = joinedOrigins(left.plan, right.plan);
+  for (const condition of others) rows *= otherShare(condition, origins, left, right);
+  return rows;
+}
+
+/**
+ * Returns the selectivity of a condition that is not an equality of two columns. An equality of two expressions is assumed
+ * to match a few rows of the smaller side for each row of the larger.
+ */
+function otherShare(condition: Expression, origins: ColumnOrigins, left: JoinSide, right: JoinSide): number {
+  if (condition.kind === 'call' && condition.name === 'or') {
+    // What the condition implies for each side has been pushed down, and is already part of that side's estimate.
+    const [inLeft, inRight] = [uidsOf(left.plan.columns), uidsOf(right.plan.columns)];
+    const implied = [impliedBy(condition, inLeft, inRight), impliedBy(condition, inRight, inLeft)];
+    const passed = implied.reduce((share, part) => (part === undefined ? share : share * shareOf(part, origins)), 1);
+    return passed > 0 ? Math.min(1, shareOf(condition, origins) / passed) : 0;
+  }
+  const isEquality = condition.kind === 'call' && (condition.name === '=' || condition.name === '<=>');
+  if (!isEquality || columnUids(condition).size < 2) return shareOf(condition, origins);
+  for (const { plan, rows } of [left, right]) {
+    // An expression that is compared with a column is assumed to compute one of its values.
+    const origin = condition.args.map((arg) => originOf(arg, columnOrigins(plan))).find((found) => found);
+    if (origin?.source.figures.isCollected !== true) continue;
+    return 1 / Math.max(1, Math.min(rows, origin.source.figures.column(origin.offset).distinct));
+  }
+  return 1 / Math.max(2, Math.min(left.rows, right.rows) / 2);
+}
+
+interface ColumnPair {
+  readonly left: ColumnOrigin;
+  readonly right: ColumnOrigin;
+}
+
+/**
+ * Returns how many values of a join key remain if both tables restrict it, and infinity otherwise. A condition on one
+ * side is copied to the other, and its selectivity must not be counted twice.
+ */
+function valuesAllowedOnBothSides({ left, right }: ColumnPair): number {
+  if (!left.source.figures.isCollected || !right.source.figures.isCollected) return Number.POSITIVE_INFINITY;
+  return Math.max(allowedValues(left.source, left.offset), allowedValues(right.source, right.offset));
+}
+
+/** A key's range is narrow if it covers less than this share of the other table. */
+const NARROW_RANGE = 0.25;
+
+/** Returns, for each side, the share of its key values that the other side's values are compared with. */
+function relevantShares(pair: ColumnPair, left: JoinSide, right: JoinSide): readonly [number, number] {
+  return [
+    relevantShare(pair.left, left.leftByOthers ?? left.rows, pair.right),
+    relevantShare(pair.right, right.leftByOthers ?? right.rows, pair.left),
+  ];
+}
+
+/**
+ * A calendar table may span centuries while the table that refers to it spans a few years. A filter that could fit into
+ * those years is assumed to do so, because the query would otherwise be pointless. `rows` are left after all filters.
+ */
+function relevantShare({ source, offset }: ColumnOrigin, rows: number, other: ColumnOrigin): number {
+  const used = source.figures.column(offset).shareWithin?.(other.source.figures.column(other.offset)) ?? 1;
+  if (used >= NARROW_RANGE || used <= 0) return 1;
+  const byColumns = new Map<string, Expression[]>();
+  for (const condition of source.conditions) {
+    const columns = [...columnUids(condition)].join();
+    byColumns.set(columns, [...(byColumns.get(columns) ?? []), condition]);
+  }
+  let narrowest = byColumns.size === 0 ? rows / Math.max(1, source.figures.rows) : 1;
+  for (const own of byColumns.values()) narrowest = Math.min(narrowest, selectivityOfAll(own, columnOrigins(source)));
+  return narrowest <= 2 * used ? Math.max(used, narrowest) : 1;
+}
+
+function pairsOf(pairs: Map<DataSource, Map<DataSource, ColumnPair[]>>, { left, right }: ColumnPair): ColumnPair[] {
+  const byOther = pairs.get(left.source) ?? new Map<DataSource, ColumnPair[]>();
+  const found = byOther.get(right.source) ?? [];
+  pairs.set(left.source, byOther.set(right.source, found));
+  return found;
+}
+
+function columnPair(condition: Expression, left: LogicalPlan, right: LogicalPlan): ColumnPair | undefined {
+  if (condition.kind !== 'call' || (condition.name !== '=' && condition.name !== '<=>')) return undefined;
+  const [first, second] = condition.args;
+  if (first === undefined || second === undefined) return undefined;
+  const [inLeft, inRight] = [columnOrigins(left), columnOrigins(right)];
+  const straight = [originOf(first, inLeft), originOf(second, inRight)];
+  const [one, other] = straight.includes(undefined) ? [originOf(second, inLeft), originOf(first, inRight)] : straight;
+  return one === undefined || other === undefined ? undefined : { left: one, right: other };
+}
+
+function joinedOrigins(left: LogicalPlan, right: LogicalPlan): ColumnOrigins {
+  return new Map([...columnOrigins(left), ...columnOrigins(right)]);
+}
+
+/**
+ * Returns the number of distinct values of the columns in the whole table. Filters are ignored, because filtered-out
+ * values still lower the chance of a match.
+ */
+function combinations({ figures, table }: DataSource, offsets: readonly number[], rows: number): number {
+  if (figures.isCollected) return figures.distinct(offsets);
+  const isKey = uniqueKeys(table).some((key) => key.every((offset) => offsets.includes(offset)));
+  return isKey ? Math.max(figures.rows, 1) : Math.min(figures.rows, rows) / 2;
+}
+
+/** Returns the fraction of left rows that have a match. Filters of the right side are taken to be independent of the key. */
+function matchingShare(left: JoinSide, right: JoinSide, conditions: readonly Expression[]): number {
+  const key = conditions.find((condition) => columnPair(condition, left.plan, right.plan) !== undefined);
+  const pair = key && columnPair(key, left.plan, right.plan);
+  if (key === undefined || !pair?.left.source.figures.isCollected || !pair.right.source.figures.isCollected) {
+    return MATCHING;
+  }
+  const wanted = pair.left.source.figures.column(pair.left.offset).distinct;
+  const { figures } = pair.right.source;
+  const stored = figures.column(pair.right.offset).distinct;
+  const passing = conditions.length === 1 ? 1 : joinRows(left, right, conditions) / joinRows(left, right, [key]);
+  const there = seen(stored, right.rows * Math.min(1, passing), figures.rows);
+  const compared = Math.max(1, wanted, stored * relevantShare(pair.right, right.rows, pair.left));
+  return Math.min(1, Math.min(there, allowedValues(pair.right.source, pair.right.offset)) / compared);
+}
+
+/** Returns the fraction of left rows without a match, which includes those whose key is NULL. */
+function unmatchedLeft(left: JoinSide, right: JoinSide, conditions: readonly Expression[]): number {
+  const key = conditions.map((condition) => columnPair(condition, left.plan, right.plan)?.left).find((found) => found);
+  const figures = key?.source.figures;
+  const nulls = key && figures?.isCollected ? figures.column(key.offset).nullRows / Math.max(1, figures.rows) : 0;
+  return 1 - (1 - nulls) * matchingShare(left, right, conditions);
+}
+
+/* ------------------------------------------------------------------ groups */
+
+/** Returns the expected number of distinct values in a random subset of `rows` of the table's `total` rows. */
+function seen(distinct: number, rows: number, total: number): number {
+  if (rows >= total || distinct <= 0) return distinct;
+  return distinct * (1 - (1 - rows / total) ** (total / distinct));
+}
+
+/** Returns the number of distinct values of a column that the table's conditions on that column alone allow. */
+function allowedValues(source: DataSource, offset: number): number {
+  const uid = source.columns[source.offsets.indexOf(offset)]?.uid ?? -1;
+  const own = source.conditions.filter((condition) => coveredBy(condition, new Set([uid])));
+  if (own.length === 0) return Number.POSITIVE_INFINITY;
+  return Math.max(1, source.figures.distinct([offset]) * selectivityOfAll(own, columnOrigins(source)));
+}
+
+/** Upper bounds on the distinct values of date parts and boolean expressions. */
+const MOST_VALUES: Readonly<Record<string, number>> = {
+  year: 20,
+  quarter: 4,
+  month: 12,
+  monthname: 12,
+  week: 53,
+  weekofyear: 53,
+  day: 31,
+  dayofmonth: 31,
+  dayofyear: 366,
+  weekday: 7,
+  dayofweek: 7,
+  dayname: 7,
+  date: 1_000,
+  hour: 24,
+  minute: 60,
+  second: 60,
+  '=': 2,
+  '<>': 2,
+  '<': 2,
+  '>': 2,
+  'is null': 2,
+};
+
+function groups(child: LogicalPlan, groupBy: readonly Expression[]): number {
+  const rows = estimateRows(child);
+  const origins = columnOrigins(child);
+  const bySource = new Map<DataSource, Set<number>>();
+  let combinations = 1;
+  for (const expression of groupBy) {
+    const most = expression.kind === 'call' ? MOST_VALUES[expression.name] : undefined;
+    const columns = [...columnUids(expression)].map((uid) => origins.get(uid));
+    if (most !== undefined) {
+      combinations *= most;
+      continue;
+    }
+    if (columns.some((origin) => origin?.source.figures.isCollected !== true)) return Math.max(1, rows * GROUPS);
+    for (const origin of columns) {
+      if (origin === undefined) continue;
+      const offsets = bySource.get(origin.source) ?? new Set();
+      bySource.set(origin.source, offsets.add(origin.offset));
+    }
+  }
+  for (const [source, offsets] of bySource) {
+    const { figures } = source;
+    const allowed = [...offsets].reduce((product, offset) => product * allowedValues(source, offset), 1);
+    combinations *= Math.max(1, Math.min(allowed, seen(figures.distinct([...offsets]), rows, figures.rows)));
+  }
+  return Math.max(1, Math.min(rows, combinations));
+}

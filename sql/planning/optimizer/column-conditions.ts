@@ -1,0 +1,395 @@
+/**
+ * Range analysis: converts a table's filters to conditions on single columns. It recognizes comparisons of a plain
+ * column with values that are constant during the scan, combined with AND and OR, and pushes NOT down. Here `part` is a
+ * column's offset in the table. `access-path.ts` matches the result against each index.
+ */
+
+import {
+  type CallExpression,
+  type Collation,
+  type Expression,
+  type FieldType,
+  fieldTypes,
+  localTimeOperand,
+  operandsOf,
+  timestampBound,
+} from '../../../engine/index.ts';
+import { columnUids, isVolatile, touches, uidsOf } from '../plan/expressions.ts';
+import type { DataSource } from '../plan/logical-plan.ts';
+import type { KeyCondition, KeyPartCondition } from '../plan/physical-plan.ts';
+
+export interface KeyFact {
+  /** The filter that it was derived from. */
+  readonly source: Expression;
+  readonly condition: KeyCondition;
+  /** True if it is equivalent to the filter, so that rows in its ranges need no recheck. */
+  readonly exact: boolean;
+}
+
+export function keyFacts(source: DataSource): readonly KeyFact[] {
+  const reader = new FactReader(source);
+  return source.conditions.flatMap((condition) => {
+    const found = reader.read(condition, false);
+    return found === undefined ? [] : [{ source: condition, ...found }];
+  });
+}
+
+type Fact = Omit<KeyFact, 'source'>;
+
+const NEGATED: Readonly<Record<string, string>> = {
+  '=': '<>',
+  '<>': '=',
+  '<': '>=',
+  '<=': '>',
+  '>': '<=',
+  '>=': '<',
+};
+const SWAPPED: Readonly<Record<string, string>> = {
+  '=': '=',
+  '<=>': '<=>',
+  '<>': '<>',
+  '<': '>',
+  '<=': '>=',
+  '>': '<',
+  '>=': '<=',
+};
+
+const ZERO: Expression = { kind: 'constant', value: 0, type: fieldTypes.bigint() };
+
+class FactReader {
+  readonly #own: ReadonlySet<number>;
+  readonly #offsets: ReadonlyMap<number, number>;
+  readonly #figures: DataSource['figures'];
+
+  constructor(source: DataSource) {
+    this.#own = uidsOf(source.columns);
+    this.#figures = source.figures;
+    this.#offsets = new Map(source.columns.map((column, i) => [column.uid, source.offsets[i] as number]));
+  }
+
+  /**
+   * Returns the key condition of an expression, or undefined if there is none. A NULL result rejects the row whether or
+   * not it is negated.
+   */
+  read(node: Expression, negated: boolean): Fact | undefined {
+    if (node.kind === 'column' && node.type.class === 'int') return this.#comparison(node, negated ? '=' : '<>', ZERO);
+    if (node.kind !== 'call') return undefined;
+    const [first, second] = node.args;
+    if (first === undefined) return undefined;
+    switch (node.name) {
+      case 'not':
+        return this.read(first, !negated);
+      case 'and':
+      case 'or':
+        return (node.name === 'and') === negated ? this.#either(node, negated) : this.#both(node, negated);
+      case 'is null':
+      case 'is not null':
+        if (negated === (node.name === 'is null'))
+          return this.#fact(first, [], (part) => ({ kind: 'bounds', part, low: undefined, high: undefined }));
+        return this.#points(first, [{ kind: 'constant', value: null, type: fieldTypes.null() }], true);
+      case 'in': {
+        const values = node.args.slice(1);
+        return negated
+          ? this.#fact(first, values, (part) => ({ kind: 'others', part, values }))
+          : this.#points(first, values, false);
+      }
+      case 'like':
+        return negated ? undefined : this.#like(node);
+      default: {
+        const operator = negated ? NEGATED[node.name] : node.name;
+        const swapped = operator === undefined ? undefined : SWAPPED[operator];
+        if (operator === undefined || swapped === undefined || second === undefined) return undefined;
+        return this.#comparison(first, operator, second) ?? this.#comparison(second, swapped, first);
+      }
+    }
+  }
+
+  #both(node: CallExpression, negated: boolean): Fact | undefined {
+    const facts = node.args.map((arg) => this.read(arg, negated));
+    const known = facts.filter((fact) => fact !== undefined);
+    if (known.length === 0) return undefined;
+    const exact = known.length === facts.length && known.every((fact) => fact.exact);
+    return { condition: allOf(known.map((fact) => fact.condition)), exact };
+  }
+
+  #either(node: CallExpression, negated: boolean): Fact | undefined {
+    const facts: Fact[] = [];
+    const switches: Expression[] = [];
+    for (const arg of operandsOf(node.name, node)) {
+      const fact = this.read(arg, negated);
+      if (fact !== undefined) facts.push(fact);
+      else if (!negated && isSwitch(arg) && this.#figures.isFalse(arg)) switches.push(arg);
+      else return undefined;
+    }
+    if (facts.length === 0) return undefined;
+    const condition = anyOf(facts.map((fact) => fact.condition));
+    if (switches.length > 0) return { condition: switched(condition, switches), exact: false };
+    return { condition, exact: facts.every((fact) => fact.exact) };
+  }
+
+  #comparison(column: Expression, operator: string, value: Expression): Fact | undefined {
+    const bound = { value, open: operator === '<' || operator === '>' };
+    switch (operator) {
+      case '=':
+      case '<=>':
+        // A DOUBLE of another table can equal several BIGINT values, so it needs a range. See `evaluateBound`.
+        if (
+          value.kind === 'column' &&
+          value.type.class === 'real' &&
+          bareColumn(column)?.column.type.name === 'bigint'
+        ) {
+          if (operator === '<=>') return undefined;
+          return this.#fact(column, [value], (part) => ({ kind: 'bounds', part, low: bound, high: bound }));
+        }
+        return this.#points(column, [value], operator === '<=>');
+      case '<>':
+        return this.#fact(column, [value], (part) => ({ kind: 'others', part, values: [value] }));
+      case '<':
+      case '<=':
+        return this.#fact(column, [value], (part) => ({ kind: 'bounds', part, low: undefined, high: bound }), true);
+      default:
+        return this.#fact(column, [value], (part) => ({ kind: 'bounds', part, low: bound, high: undefined }), true);
+    }
+  }
+
+  #points(column: Expression, values: readonly Expression[], nullSafe: boolean): Fact | undefined {
+    const make = (part: number): KeyPartCondition => ({ kind: 'points', part, values, nullSafe });
+    const fact = this.#fact(column, values, make) ?? this.#narrowerFact(column, values, make);
+    return fact ?? (nullSafe ? undefined : this.#paddedFact(column, values));
+  }
+
+  /**
+   * Handles a NO PAD column that is compared in a PAD SPACE binary collation, such as utf8mb4_bin. The equal strings
+   * differ in their trailing spaces, so they all sort between the bare value and that value followed by '!'.
+   */
+  #paddedFact(compared: Expression, values: readonly Expression[]): Fact | undefined {
+    const column = withoutCasts(compared);
+    const { type } = column;
+    const part = column.kind === 'column' ? this.#offsets.get(column.index) : undefined;
+    const { collation } = compared.type;
+    if (part === undefined || type.class !== 'string' || isPadded(type) || !isPadded(compared.type)) return undefined;
+    const isText = (value: Expression): boolean => value.type.class === 'string' && value.type.collation === collation;
+    if (!collation.name.endsWith('_bin') || !values.every((value) => this.#isFixed(value) && isText(value)))
+      return undefined;
+    const text = { ...fieldTypes.longtext(), collation: type.collation };
+    const ranges = values.map((value): KeyCondition => {
+      const bare: Expression = { kind: 'call', name: 'rtrim', args: [value], type: text };
+      const args = [bare, { kind: 'constant', value: '!', type: text } as const];
+      const end: Expression = { kind: 'call', name: 'concat', args, type: text };
+      return { kind: 'bounds', part, low: { value: bare, open: false }, high: { value: end, open: false } };
+    });
+    return { condition: anyOf(ranges), exact: false };
+  }
+
+  /** Handles a column that is compared as another type, if equal values still map to one key. See `keyBound`. */
+  #narrowerFact(
+    compared: Expression,
+    values: readonly Expression[],
+    make: (part: number) => KeyPartCondition,
+  ): Fact | undefined {
+    const column = withoutCasts(compared);
+    const offset = column.kind === 'column' ? this.#offsets.get(column.index) : undefined;
+    const isAlike = ({ type }: Expression): boolean =>
+      type.class === 'null' || (type.class === compared.type.class && type.collation === compared.type.collation);
+    if (offset === undefined || !hasOneKeyPerValue(column.type, compared)) return undefined;
+    const isKnown = values.every((value) => this.#isFixed(value) && isAlike(value));
+    return isKnown ? { condition: make(offset), exact: false } : undefined;
+  }
+
+  #isFixed(value: Expression): boolean {
+    return !touches(value, this.#own) && !isVolatile(value);
+  }
+
+  #like({ args }: CallExpression): Fact | undefined {
+    const [text, pattern, escaping] = args;
+    if (text === undefined || pattern === undefined) return undefined;
+    const { class: kind, collation } = withoutCasts(text).type;
+    if (kind !== 'bytes' && !(kind === 'string' && PREFIX_ORDER.test(collation.name))) return undefined;
+    if (escaping !== undefined && (escaping.kind !== 'constant' || typeof escaping.value !== 'string'))
+      return undefined;
+    const mark = escaping === undefined ? '\\' : (escaping.value as string);
+    // The collation of the column applies, not that of the pattern.
+    const compared = { ...pattern, type: { ...pattern.type, collation: text.type.collation } };
+    const make = (part: number): KeyPartCondition => ({ kind: 'like', part, pattern, mark });
+    const fact = this.#fact(text, [compared], make) ?? this.#narrowerFact(text, [compared], make);
+    return fact && { ...fact, exact: false };
+  }
+
+  /** `isOrder` means that the comparison depends on key order, not only on equality. */
+  #fact(
+    column: Expression,
+    values: readonly Expression[],
+    make: (part: number) => KeyCondition,
+    isOrder = false,
+  ): Fact | undefined {
+    const timestamp = localTimeOperand(column);
+    if (timestamp !== undefined) return this.#fact(timestamp, values, (part) => onInstants(make(part)));
+    const bare = bareColumn(column);
+    const offset = bare === undefined ? undefined : this.#offsets.get(bare.column.index);
+    if (bare === undefined || offset === undefined) return undefined;
+    const { type } = bare.column;
+    if (!values.every((value) => this.#isFixed(value) && isComparable(type, value.type))) return undefined;
+    const exact = !bare.wrapped && !(isOrder && isPadded(type)) && values.every((value) => isExact(type, value.type));
+    return { condition: make(offset), exact };
+  }
+}
+
+/** Converts a condition on the local times of a TIMESTAMP column to one that covers their instants. */
+function onInstants(condition: KeyCondition): KeyCondition {
+  switch (condition.kind) {
+    case 'points': {
+      // Under <=>, a NULL for a missing second occurrence would select the rows that are NULL.
+      const second = condition.nullSafe ? 'latest' : 'repeated';
+      const values = condition.values.flatMap((value) => [
+        timestampBound('earliest', value),
+        timestampBound(second, value),
+      ]);
+      return { ...condition, values };
+    }
+    case 'bounds': {
+      const { low, high } = condition;
+      return {
+        ...condition,
+        low: low && { ...low, value: timestampBound('earliest', low.value) },
+        high: high && { ...high, value: timestampBound('latest', high.value) },
+      };
+    }
+    default:
+      return condition;
+  }
+}
+
+/** Returns whether the expression is a boolean that depends only on the statement's parameters. */
+function isSwitch(node: Expression): boolean {
+  return (node.type.class === 'int' || node.type.class === 'null') && columnUids(node).size === 0 && !isVolatile(node);
+}
+
+/**
+ * Adds the switches as OR alternatives, because a cached plan may run with parameters that make them true. Every leaf
+ * gets them, since an index may use any leaf alone.
+ */
+function switched(condition: KeyCondition, values: readonly Expression[]): KeyCondition {
+  if (condition.kind === 'and' || condition.kind === 'or')
+    return { ...condition, conditions: condition.conditions.map((part) => switched(part, values)) };
+  return { kind: 'or', conditions: [condition, { kind: 'switch', part: condition.part, values }] };
+}
+
+/** Collations without contractions, in which the sort key of a prefix is a prefix of the sort key. */
+const PREFIX_ORDER = /^(\w+_bin|\w+_general_ci|utf8mb\d_unicode(_520)?_ci|utf8mb4_0900_\w+|latin1_swedish_ci)$/;
+
+/** Returns the column if the node is a column or an order-preserving numeric cast of one. */
+function bareColumn(
+  node: Expression,
+): { readonly column: Extract<Expression, { kind: 'column' }>; readonly wrapped: boolean } | undefined {
+  if (node.kind === 'column') return { column: node, wrapped: false };
+  if (node.kind !== 'call' || (node.name !== 'cast' && node.name !== 'to decimal')) return undefined;
+  const [inner] = node.args;
+  if (inner?.kind !== 'column') return undefined;
+  const isAsDouble =
+    inner.type.class === 'decimal' && inner.type.length <= DOUBLE_DIGITS && node.type.name === 'double';
+  if (inner.type.class !== 'int' && !isAsDouble) return undefined;
+  return node.type.class === 'real' || node.type.class === 'decimal' ? { column: inner, wrapped: true } : undefined;
+}
+
+/** Distinct decimals with at most this many digits convert to distinct doubles. */
+const DOUBLE_DIGITS = 15;
+
+/** Strips the implicit casts that comparisons add. Explicit casts may truncate, and have other names. */
+function withoutCasts(node: Expression): Expression {
+  const [inner] = node.kind === 'call' && node.name === 'cast' ? node.args : [];
+  const isSameText = node.type.class === 'bytes' || node.type.collation.charset === inner?.type.collation.charset;
+  return inner !== undefined && isSameText ? withoutCasts(inner) : node;
+}
+
+/** Character sets in which strings and byte sequences correspond one to one. */
+const PLAIN_CHARSETS = /^(utf8mb[34]|ascii|latin1)$/;
+
+/**
+ * Returns whether each compared value maps to one key of the column: an ENUM compared as a string, or a string compared
+ * as bytes or with a binary collation.
+ */
+function hasOneKeyPerValue(column: FieldType, { type }: Expression): boolean {
+  if (column.class === 'enum') return type.class === 'string' && areDistinct(['', ...column.elements], type.collation);
+  if (column.class !== 'string' || !PLAIN_CHARSETS.test(column.collation.charset)) return false;
+  if (type.class === 'bytes') return true;
+  return type.class === 'string' && type.collation.name.endsWith('_bin') && (isPadded(column) || !isPadded(type));
+}
+
+function areDistinct(texts: readonly string[], collation: Collation): boolean {
+  return new Set(texts.map((text) => collation.groupKey(text))).size === texts.length;
+}
+
+const NUMERIC: ReadonlySet<string> = new Set(['int', 'real', 'decimal']);
+
+/** Returns whether a value of this type can be converted to bounds in the column's key order. */
+function isComparable(column: FieldType, value: FieldType): boolean {
+  if (value.class === 'null') return true;
+  if (column.class === 'int') return column.name === 'bit' ? value.class === 'int' : NUMERIC.has(value.class);
+  if (column.class === 'decimal' || column.class === 'real') return NUMERIC.has(value.class) && column.name !== 'float';
+  if (column.class === 'string') return value.class === 'string' && value.collation === column.collation;
+  if (column.class === 'bytes') return value.class === 'bytes';
+  if (column.class === 'datetime') return value.class === 'datetime';
+  return column.class === 'time' && value.class === 'time';
+}
+
+/**
+ * Returns whether the collation is PAD SPACE. Its keys drop trailing spaces, so their order differs from string order
+ * around control characters.
+ */
+export function isPadded(column: FieldType): boolean {
+  return column.class === 'string' && column.collation.padSpace;
+}
+
+function isExact(column: FieldType, value: FieldType): boolean {
+  if (column.class !== value.class) return value.class === 'null';
+  return column.class === 'int' || column.class === 'string' || column.class === 'bytes' || column.class === 'real';
+}
+
+/* ---- combining conditions ---- */
+
+function flat(kind: 'and' | 'or', conditions: readonly KeyCondition[]): readonly KeyCondition[] {
+  return conditions.flatMap((condition) => (condition.kind === kind ? condition.conditions : [condition]));
+}
+
+/** How far back a bound searches for its opposite bound. The limit keeps long chains of conditions linear. */
+const MAX_DISTANCE = 8;
+
+/** Returns the conjunction. A lower and an upper bound on one column are merged into one range. */
+export function allOf(conditions: readonly KeyCondition[]): KeyCondition {
+  const merged: KeyCondition[] = [];
+  for (const next of flat('and', conditions)) {
+    const nearby = merged.slice(-MAX_DISTANCE);
+    const distance = nearby.findIndex((known) => complement(known, next) !== undefined);
+    const both = distance < 0 ? undefined : complement(nearby[distance] as KeyCondition, next);
+    if (both === undefined) merged.push(next);
+    else merged[merged.length - nearby.length + distance] = both;
+  }
+  return merged.length === 1 ? (merged[0] as KeyCondition) : { kind: 'and', conditions: merged };
+}
+
+function complement(left: KeyCondition, right: KeyCondition): KeyCondition | undefined {
+  if (left.kind !== 'bounds' || right.kind !== 'bounds' || left.part !== right.part) return undefined;
+  const overlaps = (left.low && right.low) !== undefined || (left.high && right.high) !== undefined;
+  return overlaps ? undefined : { ...left, low: left.low ?? right.low, high: left.high ?? right.high };
+}
+
+/** Returns the disjunction. Equalities on one column are merged, so a = 1 OR a IN (2, 3) becomes a IN (1, 2, 3). */
+function anyOf(conditions: readonly KeyCondition[]): KeyCondition {
+  const merged: KeyCondition[] = [];
+  const values = new Map<number, Expression[]>();
+  for (const next of flat('or', conditions)) {
+    if (next.kind !== 'points' || next.nullSafe) {
+      merged.push(next);
+      continue;
+    }
+    const known = values.get(next.part);
+    if (known !== undefined) {
+      known.push(...next.values);
+      continue;
+    }
+    const all = [...next.values];
+    values.set(next.part, all);
+    merged.push({ ...next, values: all });
+  }
+  return merged.length === 1 ? (merged[0] as KeyCondition) : { kind: 'or', conditions: merged };
+}

@@ -1,0 +1,58 @@
+/**
+ * The cost model. One unit is the work of reading one row in key order from the cache and decoding it. The optimizer's
+ * choices, the costs that EXPLAIN shows and the decision to move a query to a helper process all use these costs.
+ */
+
+import type { IndexInfo } from '../../../engine/index.ts';
+
+/** The CPU time of one unit, for rows of 200 bytes. */
+export const MICROS_PER_UNIT = 0.3;
+
+/** Positioning a scan at the start of a range. */
+export const SEEK_COST = 2;
+/** One read of a skip scan or loose index scan, which cannot be batched because it depends on the read before it. */
+export const SKIPPING_READ = 50;
+/** Fetching the row that an index entry points to. */
+export const LOOKUP_COST = 3;
+/** The extra cost of a key that is not cached. The block that is read for it mostly holds unwanted rows. */
+export const DISK_SEEK = 20;
+/** Reading one row from a columnar replica. */
+export const COLUMNAR_ROW = 0.05;
+/** Receiving one row from the coprocessor of a store, or passing one on to a helper process. */
+export const TRANSFERRED_ROW = 3;
+/** One read request of a helper process, and its response. */
+export const RELAYED_READ = 130;
+
+/** Evaluating a filter or a projection for one row. */
+export const EVALUATED_ROW = 0.5;
+/** Keeping one row in a hash table. */
+export const HASHED_ROW = 1.5;
+/** Probing another table with one row's key, without the cost of the rows that are found. */
+export const PROBING_ROW = 3;
+/** Producing one row of a join. */
+export const JOINED_ROW = 0.5;
+/** Comparing one pair of rows in a nested-loop join. */
+export const COMPARED_PAIR = 0.2;
+/** Copying one row into the buffer of a blocking operator and out again. */
+export const BUFFERED_ROW = 14;
+/** Running an index lookup for one left row of a nested-loop join, without the cost of what it reads. */
+export const APPLIED_ROW = 12;
+/** Starting one execution of a correlated subquery, without the cost of what it reads. */
+export const RUN_COST = 40;
+/** One comparison of a sort. */
+const SORT_COMPARISON = 0.2;
+
+/** A sort with a LIMIT keeps only the `wanted` rows in its heap. */
+export function sortCost(rows: number, wanted: number | undefined): number {
+  return rows * SORT_COMPARISON * Math.log2(2 + Math.min(rows, wanted ?? rows));
+}
+
+/** The cost per row of a scan that reads `index`, or the table itself if that is undefined. */
+export function scannedRowCost(index: IndexInfo | undefined, isCovering: boolean): number {
+  return index === undefined || isCovering ? 1 : 1 + LOOKUP_COST;
+}
+
+/** The cost of a hash join without that of its inputs and its output. */
+export function hashJoinCost(buildRows: number, probeRows: number): number {
+  return buildRows * HASHED_ROW + probeRows;
+}

@@ -1,0 +1,140 @@
+/** Access paths that collect the keys of their rows first: from a multi-valued or spatial index, or for an OR. */
+
+import {
+  type Expression,
+  fieldTypes,
+  type IndexInfo,
+  isOrderedIndex,
+  operandsOf,
+  resolveCast,
+} from '../../../engine/index.ts';
+import { arrayPosition } from '../../schema/table/array-index.ts';
+import { columnUids, conjuncts as conjunctsIn, isVolatile } from '../plan/expressions.ts';
+import { isRestricted } from '../plan/key-ranges.ts';
+import type { DataSource } from '../plan/logical-plan.ts';
+import { findsRecords } from '../plan/physical-plan.ts';
+import { type AccessPath, type Conjunct, conjunctsOf, offsetOf, pathOver, usableIndexes } from './access-path.ts';
+import { keyFacts } from './column-conditions.ts';
+import { LOOKUP_COST, SEEK_COST } from './cost-units.ts';
+import { SPATIAL_SHARE, spatialRelation } from './spatial-conditions.ts';
+
+/** The limits for index merge: the number of OR conditions considered, and the number of branches in each. */
+const MAX_MERGED = 2;
+const MAX_SIDES = 16;
+
+/** Returns an index merge path for each OR whose branches can all use a key, unless ranges of one key serve them all. */
+export function mergedPaths(source: DataSource): readonly AccessPath[] {
+  const alternatives = source.conditions.filter((condition) => condition.kind === 'call' && condition.name === 'or');
+  if (alternatives.length === 0) return [];
+  const indexes = usableIndexes(source);
+  return alternatives.slice(0, MAX_MERGED).flatMap((condition) => {
+    const sides = operandsOf('or', condition);
+    if (indexes.length === 0 || sides.length > MAX_SIDES) return [];
+    const others = source.conditions.filter((other) => !alternatives.includes(other));
+    const merged: AccessPath[] = [];
+    for (const side of sides) {
+      const narrowed = { ...source, conditions: [...others, ...conjunctsIn(side)] };
+      const facts = conjunctsOf(keyFacts(narrowed));
+      const paths = [undefined, ...indexes]
+        .flatMap((index) =>
+          index === undefined || isOrderedIndex(index)
+            ? pathOver(narrowed, index, facts)
+            : searchPaths(narrowed, index, facts),
+        )
+        .filter((path) => findsRecords(path) || isRestricted(path.ranges));
+      if (paths.length === 0) return [];
+      merged.push(paths.reduce((left, right) => (right.estimatedRows < left.estimatedRows ? right : left)));
+    }
+    if (merged.every((path) => !findsRecords(path) && path.index === merged[0]?.index)) return [];
+    const estimatedRows = merged.reduce((rows, path) => rows + path.estimatedRows, 0);
+    return {
+      index: undefined,
+      ranges: { points: [], low: undefined, high: undefined },
+      merged,
+      isPoint: false,
+      covering: false,
+      residual: source.conditions,
+      estimatedRows,
+      cost: SEEK_COST * (1 + merged.length) + estimatedRows * (2 + LOOKUP_COST),
+    };
+  });
+}
+
+/** Returns the paths over a multi-valued or spatial index. */
+export function searchPaths(
+  source: DataSource,
+  index: IndexInfo,
+  conjuncts: readonly Conjunct[],
+): readonly AccessPath[] {
+  return index.kind === 'spatial' ? spatialPaths(source, index) : arrayPaths(source, index, conjuncts);
+}
+
+/** The assumed number of ranges that a search reads in a spatial index. */
+const SPATIAL_SEEKS = 8;
+
+/** Returns a path for each relation between the indexed column and a geometry that is constant during the scan. */
+function spatialPaths(source: DataSource, index: IndexInfo): readonly AccessPath[] {
+  const isIndexed = (side: Expression): boolean =>
+    side.kind === 'column' && offsetOf(source, side.index) === index.columns[0]?.columnOffset;
+  const estimatedRows = Math.max(1, source.figures.rows * SPATIAL_SHARE);
+  return source.conditions.flatMap((condition) => {
+    const { geometries = [], holdsApart: readsAllIf } = spatialRelation(condition) ?? {};
+    const geometry = geometries.some(isIndexed) ? geometries.find((side) => isFixed(source, side)) : undefined;
+    if (geometry === undefined || (readsAllIf !== undefined && !source.figures.isFalse(readsAllIf))) return [];
+    return {
+      index,
+      ranges: { points: [], low: undefined, high: undefined },
+      window: { geometry, readsAllIf },
+      isPoint: false,
+      covering: false,
+      residual: source.conditions,
+      estimatedRows,
+      cost: SEEK_COST * SPATIAL_SEEKS + estimatedRows * (1 + LOOKUP_COST),
+    };
+  });
+}
+
+/** Returns whether the value is the same for all rows of the table. */
+function isFixed(source: DataSource, value: Expression): boolean {
+  return !isVolatile(value) && [...columnUids(value)].every((uid) => offsetOf(source, uid) === undefined);
+}
+
+/** The assumed fraction of rows whose array contains a given element. */
+const ELEMENT_SHARE = 0.01;
+
+/**
+ * Returns a path for each condition on the array of a multi-valued index, provided that the preceding key parts have
+ * equalities.
+ */
+function arrayPaths(source: DataSource, index: IndexInfo, conjuncts: readonly Conjunct[]): readonly AccessPath[] {
+  const position = arrayPosition(source.table, index);
+  const offset = index.columns[position]?.columnOffset ?? -1;
+  const leading = pathOver(source, { ...index, columns: index.columns.slice(0, position), unique: false }, conjuncts);
+  const { points } = leading.ranges;
+  if (points.length < position) return [];
+  const estimatedRows = Math.max(1, leading.estimatedRows * ELEMENT_SHARE);
+  return source.conditions.flatMap((condition) => {
+    if (condition.kind !== 'call' || condition.indexed?.offsets.includes(offset) !== true) return [];
+    const { argument, uids } = condition.indexed;
+    const [array, wanted] = [condition.args[argument], condition.args[1 - argument]] as [Expression, Expression];
+    const isOwn = (uid: number): boolean => offsetOf(source, uid) !== undefined;
+    const isAsBound = [...columnUids(array)].join() === uids.join() && uids.every(isOwn);
+    if (!isAsBound || !isFixed(source, wanted)) return [];
+    return {
+      index,
+      ranges: { points, low: undefined, high: undefined },
+      array: { wanted: asDocument(condition.name, wanted), needsAll: condition.name !== 'json_overlaps' },
+      isPoint: false,
+      covering: false,
+      residual: source.conditions,
+      estimatedRows,
+      cost: SEEK_COST + estimatedRows * (1 + LOOKUP_COST),
+    };
+  });
+}
+
+function asDocument(condition: string, wanted: Expression): Expression {
+  const type = { ...fieldTypes.json(), nullable: true };
+  if (condition === 'member of') return { kind: 'call', name: 'json_array', args: [wanted], type };
+  return wanted.type.class === 'json' ? wanted : resolveCast(wanted, type);
+}

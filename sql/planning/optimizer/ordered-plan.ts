@@ -1,0 +1,304 @@
+/**
+ * Required order and row goals. A Sort or LIMIT asks its input for a plan that delivers rows in order and as soon as it
+ * finds them. The request passes through filters, projections, joins, subqueries, groupings and DISTINCT down to one
+ * table, which is read in index order. Joins then look up their other side row by row, or in batches by a unique
+ * key. The cost of such a plan is proportional to the share of its rows that is consumed.
+ */
+
+import type { Expression } from '../../../engine/index.ts';
+import { columnOf, coveredBy, isVolatile, touches, uidsOf } from '../plan/expressions.ts';
+import { dependentColumns, determinedKeys } from '../plan/functional-dependency.ts';
+import type { Aggregation, Apply, DataSource, Join, LogicalPlan, Projection, SortItem } from '../plan/logical-plan.ts';
+import type { PhysicalPlan } from '../plan/physical-plan.ts';
+import { bothWays, keep, limit, sort } from '../plan/plan-builders.ts';
+import { hasSideEffects, isPipeline, mapChildren } from '../plan/plan-walk.ts';
+import { type AccessPath, keyParts, readsAnyColumns } from './access-path.ts';
+import { estimateRows } from './cardinality.ts';
+import { readCost, rowByRowCost } from './cost.ts';
+import { JOINED_ROW, sortCost } from './cost-units.ts';
+import { equiKeys } from './equi-keys.ts';
+import { withNarrowedKeys } from './implied-key-conditions.ts';
+import { buildNestedLoopJoin } from './nested-loop-join.ts';
+import { chooseOrderedLoosePath, chooseOrderedPath, choosePath, isNarrowed } from './path-choice.ts';
+import { buildApply, orderedApplyCost } from './physical-apply.ts';
+import { type BuildStep, buildIndexJoin, findLookup, type KeyLookup } from './physical-index-join.ts';
+import type { BuildContext } from './physical-inner.ts';
+import { buildAggregate, buildFilter, buildProjection } from './physical-nodes.ts';
+import { buildPath } from './physical-scan.ts';
+import { asAntiJoin } from './quantified-subquery.ts';
+import { hasOneValue } from './rules/equal-values.ts';
+
+export interface OrderedPlan {
+  /** The table that provides the order, and how it is read. */
+  readonly source: DataSource;
+  readonly path: AccessPath;
+  /** The cost of producing all rows. */
+  readonly cost: number;
+  build(context: BuildContext, build: BuildStep): PhysicalPlan;
+}
+
+interface Request {
+  readonly order: readonly SortItem[];
+  /** The fraction of the rows that a LIMIT consumes, or undefined without one. */
+  readonly share: number | undefined;
+  /** The table is directly below the LIMIT, which then tells the scan how many rows it needs. */
+  readonly isDirect: boolean;
+  /** All that the plan above evaluates on the rows, if duplicate rows do not affect its result. */
+  readonly distinctOn?: readonly Expression[] | undefined;
+}
+
+/** A full scan finds its first rows late if the matching rows are clustered, whereas a range has a known size. */
+const FULL_SCAN_RISK = 4;
+/** The assumed chance that too few rows match, so that row-by-row joins run for the whole table. */
+const WORST_CASE_CHANCE = 0.01;
+/** A scan that is expected to deliver more rows than this starts with batches of the usual size. */
+const MAX_EXPECTED_ROWS = 512;
+/** For fewer left rows, single lookups cost less than the hash table of a batch. */
+const MIN_BATCHED_ROWS = 8;
+const SAME_FOR_DUPLICATES: ReadonlySet<string> = new Set(['min', 'max', 'any_value']);
+
+/**
+ * Returns a plan that delivers `order` without sorting, or undefined if there is none or it is not worthwhile. `wanted`
+ * is the number of rows that are consumed, or undefined for all. The order may be empty.
+ */
+export function chooseOrdered(
+  plan: LogicalPlan,
+  order: readonly SortItem[],
+  wanted: number | undefined,
+): OrderedPlan | undefined {
+  if (order.length === 0 && wanted === undefined) return undefined;
+  const rows = Math.max(1, estimateRows(plan));
+  const share = wanted === undefined ? undefined : Math.min(1, wanted / rows);
+  const isDirect = isPipeline(plan);
+  const ordered = inOrder(plan, { order, share, isDirect });
+  if (ordered === undefined) return undefined;
+  const { source, path, cost } = ordered;
+  const hasRange = isNarrowed(choosePath(source));
+  // A sort reads and locks every row that matches, which leaves none for the other sessions of a queue.
+  const locksFewer = source.lock?.wait === 'skip-locked' || (!isDirect && (isNarrowed(path) || !hasRange));
+  if (wanted !== undefined && source.lock !== undefined && locksFewer) return ordered;
+  if (isDirect && !hasRange && (source.lock !== undefined || (wanted !== undefined && isNarrowed(path))))
+    return ordered;
+  const risk = order.length === 0 || (hasRange && !isNarrowed(path)) ? FULL_SCAN_RISK : 1;
+  const sorting = order.length === 0 ? 0 : sortCost(rows, wanted);
+  const worstCase = isDirect ? 0 : (cost - path.cost) * WORST_CASE_CHANCE;
+  return Math.min(cost, cost * risk * (share ?? 1) + worstCase) <= readCost(plan) + sorting ? ordered : undefined;
+}
+
+/**
+ * Returns the plan with each branch of a UNION ALL reduced to its own first `count` rows in the order, so that each
+ * can use an index. The plan is returned unchanged if it is no such union.
+ */
+export function withLimitedBranches(plan: LogicalPlan, order: readonly SortItem[], count: Expression): LogicalPlan {
+  if (plan.kind === 'projection') {
+    const below = plan.expressions.some(isVolatile) ? undefined : orderBelow(plan, order);
+    return below === undefined ? plan : mapChildren(plan, (child) => withLimitedBranches(child, below, count));
+  }
+  if (plan.kind !== 'set-operation' || plan.operator !== 'union' || !plan.all) return plan;
+  if (hasSideEffects(plan) || readsAnyColumns(plan)) return plan;
+  return mapChildren(plan, (branch) => {
+    const below = orderBelow({ columns: plan.columns, expressions: branch.columns.map(columnOf) }, order);
+    return below === undefined ? branch : keep(limit(sort(branch, below), count, undefined), branch.columns);
+  });
+}
+
+function inOrder(plan: LogicalPlan, request: Request): OrderedPlan | undefined {
+  switch (plan.kind) {
+    case 'data-source':
+      return orderedScan(plan, request);
+    case 'selection':
+      return above(inOrder(plan.child, alsoOn(request, plan.conditions)), 0, (input, context) =>
+        buildFilter(plan, input, context),
+      );
+    case 'projection': {
+      const order = orderBelow(plan, request.order);
+      const child = order && inOrder(plan.child, { ...alsoOn(request, plan.expressions), order });
+      return above(child, 0, (input, context) => buildProjection(plan, input, context));
+    }
+    case 'join':
+      return bothWays(plan)
+        .map((join) => orderedJoin(join, request))
+        .reduce((best, next) => (best === undefined || (next !== undefined && next.cost < best.cost) ? next : best));
+    case 'apply':
+      return orderedApply(plan, request);
+    case 'aggregation':
+      return orderedGroups(plan, request);
+    case 'distinct': {
+      const { child, columns } = plan;
+      const groupBy = columns.map(columnOf);
+      return orderedGroups({ kind: 'aggregation', child, columns, groupBy, aggregates: [] }, request);
+    }
+    default:
+      return undefined;
+  }
+}
+
+/** Puts an operator that keeps the order above an ordered input. */
+function above(
+  input: OrderedPlan | undefined,
+  cost: number,
+  add: (input: PhysicalPlan, context: BuildContext, build: BuildStep) => PhysicalPlan,
+): OrderedPlan | undefined {
+  return (
+    input && {
+      ...input,
+      cost: input.cost + cost,
+      build: (context, build) => add(input.build(context, build), context, build),
+    }
+  );
+}
+
+function orderedScan(source: DataSource, request: Request): OrderedPlan | undefined {
+  const { share, isDirect } = request;
+  const varying = request.order.filter(({ expression }) => !hasOneValue(source, expression));
+  const order = varying.length > 0 ? varying : request.order;
+  const plain = chooseOrderedPath(source, order, share !== undefined);
+  if (plain === undefined) return undefined;
+  const path = (share === undefined ? undefined : cheaperLoosePath(source, plain, order, share)) ?? plain;
+  const isShort = share !== undefined && !isDirect && share * path.estimatedRows <= MAX_EXPECTED_ROWS;
+  const expectedRows = isShort ? Math.max(1, Math.ceil(share * estimateRows(source))) : undefined;
+  return {
+    source,
+    path,
+    cost: path.cost,
+    build: (context) => buildPath(source, path, context, { order, expectedRows }),
+  };
+}
+
+/** Returns a loose index scan that reaches the wanted groups sooner than `plain`, which begins with all the NULLs. */
+function cheaperLoosePath(
+  source: DataSource,
+  plain: AccessPath,
+  order: readonly SortItem[],
+  share: number,
+): AccessPath | undefined {
+  const loose = chooseOrderedLoosePath(source, order);
+  if (loose === undefined) return undefined;
+  const { figures, table } = source;
+  const { points, low, high } = plain.ranges;
+  const part = low === undefined && high === undefined ? keyParts(table, plain.index)[points.length] : undefined;
+  const nulls = part === undefined ? 0 : figures.column(part.offset).nullRows / Math.max(1, figures.rows);
+  return loose.cost * share < plain.cost * (share + nulls) ? loose : undefined;
+}
+
+/** Returns the order in terms of the projection's input, or undefined if it has a computed column. */
+function orderBelow(
+  { columns, expressions }: Pick<Projection, 'columns' | 'expressions'>,
+  order: readonly SortItem[],
+): SortItem[] | undefined {
+  const items: SortItem[] = [];
+  for (const { expression: key, descending } of order) {
+    const expression = expressions[columns.findIndex(({ uid }) => key.kind === 'column' && uid === key.index)];
+    if (expression?.kind !== 'column') return undefined;
+    items.push({ expression, descending });
+  }
+  return items;
+}
+
+/** Removes the items that cannot affect the order, because the items before them determine their value. */
+function reducedOrder(plan: LogicalPlan, order: readonly SortItem[]): readonly SortItem[] {
+  if (order.length < 2) return order;
+  const determinedBy = dependentColumns(plan);
+  const items: SortItem[] = [];
+  for (const item of order) {
+    const known = determinedBy(items.map(({ expression }) => expression));
+    if (item.expression.kind !== 'column' || !known.has(item.expression.index)) items.push(item);
+  }
+  return items;
+}
+
+/** Returns the ordered plan of the left input, if that input has all columns of the order. */
+function orderedLeft(plan: Join | Apply, request: Request): OrderedPlan | undefined {
+  const left = uidsOf(plan.left.columns);
+  const isLeft = ({ expression }: SortItem): boolean => coveredBy(expression, left);
+  const order = request.order.every(isLeft) ? request.order : reducedOrder(plan, request.order);
+  return order.every(isLeft) ? inOrder(plan.left, { ...request, order }) : undefined;
+}
+
+function orderedJoin(whole: Join, request: Request): OrderedPlan | undefined {
+  if (request.share === undefined) return undefined;
+  const plan = withFirstMatches(whole, request.distinctOn);
+  const narrowed = withNarrowedKeys(plan, request.order);
+  const left = orderedLeft(narrowed, alsoOn(request, plan.conditions));
+  if (left === undefined) return undefined;
+  const rows = estimateRows(narrowed.left);
+  const asking = rows * request.share;
+  const { join, cost: perRow } =
+    plan.type === 'null-aware-anti'
+      ? (asAntiJoin(plan, asking) ?? {})
+      : { join: plan, cost: rowByRowCost(plan, asking) };
+  if (join === undefined || perRow === undefined) return undefined;
+  const cost = rows * perRow + estimateRows(plan) * JOINED_ROW;
+  return above(left, cost, (input, context, build) => {
+    const lookup = asking >= MIN_BATCHED_ROWS && context.locksRows !== true ? uniqueLookup(join) : undefined;
+    if (lookup === undefined) return buildNestedLoopJoin(join, input, context, build);
+    return { ...buildIndexJoin(join, lookup, input, context, build), keepsOrder: true };
+  });
+}
+
+/** Turns an inner join into a semijoin if neither the right columns nor the number of matches affect the result. */
+function withFirstMatches(plan: Join, distinctOn: Request['distinctOn']): Join {
+  if (plan.type !== 'inner' || distinctOn === undefined) return plan;
+  const right = uidsOf(plan.right.columns);
+  if (distinctOn.some((expression) => touches(expression, right)) || plan.conditions.some(isVolatile)) return plan;
+  if (plan.right.kind !== 'data-source' || plan.right.lock !== undefined || hasSideEffects(plan)) return plan;
+  return uniqueLookup(plan) === undefined ? { ...plan, type: 'semi', columns: plan.left.columns } : plan;
+}
+
+/** Returns the request for the input of an operator that evaluates `expressions`. */
+function alsoOn(request: Request, expressions: readonly Expression[]): Request {
+  const { distinctOn } = request;
+  if (distinctOn === undefined) return request;
+  return { ...request, distinctOn: expressions.some(isVolatile) ? undefined : [...distinctOn, ...expressions] };
+}
+
+/**
+ * Returns the lookup of a join that finds at most one row per key. Only such a join is batched, because a batch reads all
+ * its matches before it returns the first.
+ */
+function uniqueLookup(plan: Join): KeyLookup | undefined {
+  const lookup = plan.right.kind === 'data-source' && plan.right.lock === undefined ? findLookup(plan) : undefined;
+  return lookup?.path.isPoint === true && equiKeys(plan).left.length > 0 ? lookup : undefined;
+}
+
+function orderedApply(plan: Apply, request: Request): OrderedPlan | undefined {
+  const left = orderedLeft(plan, { ...request, distinctOn: undefined });
+  const asking = estimateRows(plan.left) * (request.share ?? 1);
+  const cost = left && orderedApplyCost(plan, asking);
+  if (cost === undefined) return undefined;
+  return above(left, cost, (input, context, build) => buildApply(plan, input, context, build, asking));
+}
+
+/** Plans a stream aggregation. Its input is ordered by the requested columns, and then by the other group columns. */
+function orderedGroups(plan: Aggregation, request: Request): OrderedPlan | undefined {
+  const { child, groupBy } = plan;
+  if (groupBy.length === 0) return undefined;
+  const items: SortItem[] = [];
+  for (const { expression: key, descending } of request.order) {
+    const expression = key.kind === 'column' ? valueOfGroup(plan, key.index) : undefined;
+    if (expression === undefined) return undefined;
+    items.push({ expression, descending });
+  }
+  const determined = groupBy.length > 1 ? determinedKeys(child, groupBy) : [];
+  const others = groupBy.filter((_, i) => !determined.includes(i));
+  const ignoresDuplicates = plan.aggregates.every(({ descriptor }) => SAME_FOR_DUPLICATES.has(descriptor.name));
+  const evaluated = [...groupBy, ...plan.aggregates.flatMap(({ descriptor }) => descriptor.args)];
+  const distinctOn = ignoresDuplicates && !evaluated.some(isVolatile) ? evaluated : undefined;
+  const withOthers = (descending: boolean): OrderedPlan | undefined => {
+    const order = reducedOrder(child, [...items, ...others.map((expression) => ({ expression, descending }))]);
+    return inOrder(child, { ...request, order, distinctOn });
+  };
+  // Either direction of the other columns keeps the groups together.
+  const isDescending = items[0]?.descending === true;
+  const input = withOthers(isDescending) ?? (items.length > 0 ? withOthers(!isDescending) : undefined);
+  return above(input, estimateRows(plan), (rows, context) => buildAggregate(plan, rows, true, context));
+}
+
+/** Returns the input expression behind an output column, if it has one value in each group. */
+function valueOfGroup({ child, columns, groupBy, aggregates }: Aggregation, uid: number): Expression | undefined {
+  const group = groupBy[columns.findIndex((column) => column.uid === uid)];
+  if (group !== undefined) return group;
+  const call = aggregates.find((candidate) => candidate.uid === uid)?.descriptor;
+  const [value] = call?.name === 'any_value' ? call.args : [];
+  return value?.kind === 'column' && dependentColumns(child)(groupBy).has(value.index) ? value : undefined;
+}

@@ -1,0 +1,74 @@
+/** Plan-time partition selection, from a PARTITION clause and from the conditions on the partition columns. */
+
+import { type Expression, partitionLeaves, sqlErrors, type TableInfo } from '../../../engine/index.ts';
+import type { Identifier } from '../../../parser/index.ts';
+import { type Chooser, partitionFunction } from '../../schema/partition/partition-function.ts';
+import { mapCondition } from '../plan/key-ranges.ts';
+import type { DataSource, SortItem } from '../plan/logical-plan.ts';
+import type { KeyCondition, PartitionAccess } from '../plan/physical-plan.ts';
+import { type AccessPath, offsetOf, providesOrder } from './access-path.ts';
+import { keyFacts } from './column-conditions.ts';
+import { conditionOver } from './index-conditions.ts';
+
+/**
+ * Returns the positions of the leaf partitions that a PARTITION clause names, or undefined without a clause. Throws
+ * 1735 or 1747.
+ */
+export function namedPartitions(
+  { partitioning, name: table }: TableInfo,
+  names: readonly Identifier[],
+): readonly number[] | undefined {
+  if (names.length === 0) return undefined;
+  if (partitioning === undefined) throw sqlErrors.partitionClauseOnNonpartitioned();
+  const { partitions } = partitioning;
+  const leaves = partitionLeaves(partitioning);
+  const found = new Set<number>();
+  for (const { name } of names) {
+    const isNamed = (part: { readonly name: string } | undefined): boolean =>
+      part?.name.toLowerCase() === name.toLowerCase();
+    const before = found.size;
+    let isKnown = false;
+    leaves.forEach(({ partition, subpartition }, at) => {
+      if (!isNamed(partitions[partition]) && !isNamed(partitions[partition]?.subpartitions[subpartition])) return;
+      found.add(at);
+      isKnown = true;
+    });
+    if (!isKnown && found.size === before) throw sqlErrors.unknownPartition(name, table);
+  }
+  return [...found].sort((left, right) => left - right);
+}
+
+/** `map` converts the expressions in the conditions to those of the physical plan. */
+export function partitionAccess(
+  source: DataSource,
+  map: (expression: Expression) => Expression,
+): PartitionAccess | undefined {
+  if (source.table.partitioning === undefined) return undefined;
+  const { partitions, subpartitions } = partitionFunction(source.table);
+  const conditions = keyFacts(source).map(({ condition }) => condition);
+  const over = (chooser: Chooser | undefined): KeyCondition | undefined => {
+    const condition = chooser && conditionOver(chooser.offsets, conditions);
+    return condition && mapCondition(condition, map);
+  };
+  return { named: source.partitions, condition: over(partitions), subcondition: over(subpartitions) };
+}
+
+/**
+ * Returns how a scan that is ordered within each partition delivers `order` as a whole. RANGE partitions on the first
+ * column of the order are read one after the other, provided that the key ascends as they do.
+ */
+export function partitionOrder(
+  source: DataSource,
+  path: AccessPath,
+  order: readonly SortItem[],
+): 'sequence' | 'merge' | undefined {
+  const [first] = order;
+  if (source.table.partitioning === undefined || path.isPoint || first === undefined) return undefined;
+  const { partitions, subpartitions } = partitionFunction(source.table);
+  const { rule, offsets, expression } = partitions;
+  const isByColumn = rule.method === 'range' && offsets.length === 1 && (expression?.kind ?? 'column') === 'column';
+  if (!isByColumn || subpartitions !== undefined || first.expression.kind !== 'column') return 'merge';
+  const offset = offsetOf(source, first.expression.index);
+  const isAscending = first.descending === (providesOrder(source, path, order) === 'reverse');
+  return offset === offsets[0] && isAscending ? 'sequence' : 'merge';
+}

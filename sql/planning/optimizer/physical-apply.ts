@@ -1,0 +1,106 @@
+/**
+ * Builds the physical Apply operator, which runs a correlated subquery for each outer row. It is used for subqueries
+ * that were not converted to joins.
+ */
+
+import { assert } from '../../../base/index.ts';
+import type { Expression } from '../../../engine/index.ts';
+import { conjuncts, uidsOf } from '../plan/expressions.ts';
+import type { Apply, ApplyMode, LogicalPlan } from '../plan/logical-plan.ts';
+import type { PhysicalApply, PhysicalApplyMode, PhysicalPlan } from '../plan/physical-plan.ts';
+import { firstRow, join } from '../plan/plan-builders.ts';
+import { freeUids, hasSideEffects } from '../plan/plan-walk.ts';
+import { estimateRows } from './cardinality.ts';
+import { readCost } from './cost.ts';
+import { equiKeys } from './equi-keys.ts';
+import type { BuildStep } from './physical-index-join.ts';
+import { type BuildContext, buildInner } from './physical-inner.ts';
+import { decidingRow, extremeRows } from './quantified-subquery.ts';
+import { Resolver } from './resolve.ts';
+
+/** `asking` is the number of left rows that are expected to reach the operator. */
+export function buildApply(
+  plan: Apply,
+  left: PhysicalPlan,
+  context: BuildContext,
+  build: BuildStep,
+  asking = estimateRows(plan.left),
+): PhysicalApply {
+  const { mode } = plan;
+  if (mode.kind === 'in-place') return buildInPlace(plan, left, context, build);
+  const inner = buildInner(narrowed(plan, asking), left, context, build);
+  const keys = mode.kind === 'quantified' && !inner.isRepeated ? keysOf(plan, mode.comparison) : undefined;
+  return {
+    kind: 'apply',
+    columns: [...left.columns, ...plan.columns.slice(plan.left.columns.length)],
+    estimatedRows: Math.round(estimateRows(plan)),
+    mode: applyMode(mode, new Resolver([...left.columns, ...inner.right.columns], context.outer)),
+    left,
+    ...inner,
+    keys: keys && {
+      left: new Resolver(left.columns, context.outer).all(keys.left),
+      right: new Resolver(inner.right.columns, context.outer).all(keys.right),
+    },
+  };
+}
+
+/** Builds an Apply of the mode 'in-place' over its input `left`. It preserves the order of that input. */
+function buildInPlace(plan: Apply, left: PhysicalPlan, context: BuildContext, build: BuildStep): PhysicalApply {
+  const { mode } = plan;
+  assert(mode.kind === 'in-place', 'the subquery is evaluated in place');
+  const { isSequential, isRepeated } = mode;
+  const inner = buildInner(plan.right, left, context, build);
+  const guard = mode.guard && new Resolver(left.columns, context.outer).expression(mode.guard);
+  return {
+    kind: 'apply',
+    columns: [...left.columns, ...plan.columns.slice(plan.left.columns.length)],
+    estimatedRows: Math.round(estimateRows(plan)),
+    mode: applyMode(mode, new Resolver([...left.columns, ...inner.right.columns], context.outer)),
+    left,
+    ...inner,
+    ...(isRepeated ? { isRepeated, isSteady: false } : {}),
+    placement: { guard, isSequential, isRepeated },
+  };
+}
+
+/**
+ * Returns the operator's cost without that of its left input, or undefined if it does not preserve the order of that
+ * input. One that hashes the subquery may spill.
+ */
+export function orderedApplyCost(plan: Apply, asking: number): number | undefined {
+  const { left, right, mode } = plan;
+  const asUnordered = readCost(plan) - readCost(left);
+  if (mode.kind !== 'quantified') return asUnordered;
+  const outer = uidsOf(left.columns);
+  const isCorrelated = (inner: LogicalPlan): boolean => [...freeUids(inner)].some((uid) => outer.has(uid));
+  if (isCorrelated(right)) return asUnordered;
+  const deciding = decidingRow(left, right, mode.comparison, asking);
+  return deciding && isCorrelated(deciding.plan) ? estimateRows(left) * deciding.cost : undefined;
+}
+
+/** Returns the rows of the subquery that can decide the result. */
+function narrowed({ left, right, mode }: Apply, asking: number): LogicalPlan {
+  if (mode.kind === 'exists') return hasSideEffects(right) ? right : firstRow(right);
+  if (mode.kind !== 'quantified') return right;
+  return (
+    decidingRow(left, right, mode.comparison, asking)?.plan ?? extremeRows(left, right, mode.comparison, true) ?? right
+  );
+}
+
+function keysOf({ left, right }: Apply, comparison: Expression): PhysicalApply['keys'] {
+  const keys = equiKeys(join('semi', left, right, conjuncts(comparison)));
+  return keys.others.length === 0 && !keys.nullSafe.includes(true) ? keys : undefined;
+}
+
+function applyMode(mode: ApplyMode, pairs: Resolver): PhysicalApplyMode {
+  switch (mode.kind) {
+    case 'in-place':
+      return applyMode(mode.result, pairs);
+    case 'quantified':
+      return { ...mode, comparison: pairs.expression(mode.comparison) };
+    case 'join':
+      return { ...mode, conditions: pairs.all(mode.conditions) };
+    default:
+      return mode;
+  }
+}

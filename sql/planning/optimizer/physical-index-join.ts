@@ -1,0 +1,159 @@
+/**
+ * Index joins, which look up the inner table by the keys of the outer rows. The join conditions are analyzed as if the
+ * left row were constant, and the indexable ones become ranges with parameters for the left columns.
+ */
+
+import type { Expression } from '../../../engine/index.ts';
+import { touches, uidsOf } from '../plan/expressions.ts';
+import { rangeExpressions } from '../plan/key-ranges.ts';
+import type { Aggregation, DataSource, Join, LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
+import type { PhysicalIndexJoin, PhysicalPlan } from '../plan/physical-plan.ts';
+import { findsRecords } from '../plan/physical-plan.ts';
+import { select } from '../plan/plan-builders.ts';
+import type { AccessPath } from './access-path.ts';
+import { estimateRows } from './cardinality.ts';
+import { DISK_SEEK, PROBING_ROW } from './cost-units.ts';
+import { equiKeys } from './equi-keys.ts';
+import { accessPaths } from './path-choice.ts';
+import { type BuildContext, buildInner } from './physical-inner.ts';
+import { positionsOf, Resolver } from './resolve.ts';
+import { pushDownPredicates } from './rules/predicate-pushdown.ts';
+
+export type BuildStep = (plan: LogicalPlan, context: BuildContext) => PhysicalPlan;
+
+export interface KeyLookup {
+  /** The inner table, as it appears in the plan. */
+  readonly source: DataSource;
+  readonly path: AccessPath;
+  readonly costPerRow: number;
+  /** The total cost for all left rows. */
+  readonly cost: number;
+}
+
+export function outputColumns(plan: Join, left: PhysicalPlan, right: PhysicalPlan): readonly PlanColumn[] {
+  if (plan.type !== 'inner' && plan.type !== 'left') return left.columns;
+  const types = new Map(plan.columns.map((column) => [column.uid, column]));
+  return [...left.columns, ...right.columns].map((column) => types.get(column.uid) ?? column);
+}
+
+/** Returns the cheapest index lookup of the right side by left columns, or undefined if there is none. */
+export function findLookup(plan: Join): KeyLookup | undefined {
+  if (!knownLookups.has(plan)) knownLookups.set(plan, cheapestLookup(plan));
+  return knownLookups.get(plan);
+}
+
+const knownLookups = new WeakMap<Join, KeyLookup | undefined>();
+
+function cheapestLookup(plan: Join): KeyLookup | undefined {
+  const source = sourceOf(plan.right);
+  const asked = lookupSource(plan);
+  if (source === undefined || asked === undefined) return undefined;
+  const left = uidsOf(plan.left.columns);
+  const named = accessPaths(asked).filter(
+    (path) => !findsRecords(path) && rangeExpressions(path.ranges).some((value) => touches(value, left)),
+  );
+  if (named.length === 0) return undefined;
+  const path = named.reduce((best, next) => (next.cost < best.cost ? next : best));
+  const costPerRow = PROBING_ROW + path.cost + diskCost(source, path);
+  return { source, path, costPerRow, cost: estimateRows(plan.left) * costPerRow };
+}
+
+/** Returns the right side's single table, with the join conditions pushed into it. */
+export function lookupSource({ type, right, conditions }: Join): DataSource | undefined {
+  if (sourceOf(right) === undefined || type === 'null-aware-anti' || conditions.length === 0) return undefined;
+  return sourceOf(pushDownPredicates(select(right, conditions)));
+}
+
+/** The number of rows of a table that are assumed to fit in the cache. */
+const ROWS_AT_HAND = 300_000;
+
+/** Returns the I/O cost on top of the path's cost. The larger the table, the less of it is cached. */
+function diskCost({ figures }: DataSource, { index, covering, estimatedRows }: AccessPath): number {
+  const missing = Math.max(0, 1 - ROWS_AT_HAND / Math.max(1, figures.rows));
+  const lookedUp = index === undefined || covering ? 0 : estimatedRows;
+  return missing * (DISK_SEEK + lookedUp);
+}
+
+/**
+ * Returns the single table of a join side. It may be below a grouping, because only conditions on the group columns are
+ * pushed through, so groups stay complete.
+ */
+function sourceOf(plan: LogicalPlan): DataSource | undefined {
+  if (plan.kind === 'data-source') return plan;
+  const isPassed = plan.kind === 'selection' || plan.kind === 'projection' || isGrouping(plan);
+  return isPassed ? sourceOf(plan.child) : undefined;
+}
+
+function isGrouping(plan: LogicalPlan): plan is Aggregation {
+  return plan.kind === 'aggregation' && plan.groupBy.length > 0;
+}
+
+export function buildIndexJoin(
+  plan: Join,
+  { source, path }: KeyLookup,
+  left: PhysicalPlan,
+  context: BuildContext,
+  build: BuildStep,
+): PhysicalIndexJoin {
+  const positions = positionsOf(left.columns);
+  const outer = new Map(context.outer);
+  const bindings: { column: number; slot: number }[] = [];
+  for (const value of rangeExpressions(path.ranges)) {
+    forEachFree(value, (uid) => {
+      const column = positions.get(uid);
+      if (column === undefined || bindings.some((known) => known.column === column)) return;
+      const slot = context.nextSlot();
+      outer.set(uid, slot);
+      bindings.push({ column, slot });
+    });
+  }
+  const number = context.nextSlot();
+  const asking = uidsOf(plan.left.columns);
+  const residual = path.residual.filter((condition) => !touches(condition, asking));
+  const given = new Map(context.given).set(source, { number, path: { ...path, residual }, outer });
+  const right = build(plan.right, { ...context, given });
+  const keys = equiKeys(plan);
+  const pairs = new Resolver([...left.columns, ...right.columns], context.outer);
+  return {
+    kind: 'index-join',
+    type: plan.type as Exclude<Join['type'], 'null-aware-anti'>,
+    number,
+    columns: outputColumns(plan, left, right),
+    estimatedRows: Math.round(estimateRows(plan)),
+    left,
+    right,
+    bindings,
+    leftKeys: new Resolver(left.columns, context.outer).all(keys.left),
+    rightKeys: new Resolver(right.columns, context.outer).all(keys.right),
+    nullSafe: keys.nullSafe,
+    conditions: pairs.all(keys.others),
+  };
+}
+
+function forEachFree(expression: Expression, visit: (uid: number) => void): void {
+  if (expression.kind === 'column') visit(expression.index);
+  else if (expression.kind === 'call') for (const arg of expression.args) forEachFree(arg, visit);
+}
+
+/** Builds a row-by-row lookup for a locking read, so that no row is locked that the join does not match. */
+export function buildLockedLookup(plan: Join, context: BuildContext, build: BuildStep): PhysicalPlan | undefined {
+  if (plan.type !== 'inner' && plan.type !== 'left') return undefined;
+  if (sourceOf(plan.right)?.lock === undefined) return undefined;
+  const lookup = findLookup(plan);
+  if (lookup === undefined || lookup.cost >= estimateRows(plan.right) * 1.5) return undefined;
+  return joinRowByRow(plan, build(plan.left, context), context, build);
+}
+
+/** Builds an inner or left join as an Apply, which preserves the order of `left`. */
+export function joinRowByRow(plan: Join, left: PhysicalPlan, context: BuildContext, build: BuildStep): PhysicalPlan {
+  const inner = pushDownPredicates(select(plan.right, plan.conditions));
+  const built = buildInner(inner, left, context, build);
+  return {
+    kind: 'apply',
+    mode: { kind: 'join', outer: plan.type === 'left', conditions: [] },
+    columns: outputColumns(plan, left, built.right),
+    estimatedRows: Math.round(estimateRows(plan)),
+    left,
+    ...built,
+  };
+}

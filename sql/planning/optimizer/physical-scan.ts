@@ -1,0 +1,95 @@
+/** Builds the operator that reads a table by a chosen access path. */
+
+import type { Expression } from '../../../engine/index.ts';
+import { columnUids } from '../plan/expressions.ts';
+import { mapRanges } from '../plan/key-ranges.ts';
+import type { DataSource, PlanColumn, SortItem } from '../plan/logical-plan.ts';
+import { findsRecords, type KeyAccess, type PhysicalPlan } from '../plan/physical-plan.ts';
+import { type AccessPath, ordersByUnsignedSuffix, providesOrder, readsColumns } from './access-path.ts';
+import { estimateRows } from './cardinality.ts';
+import { partitionAccess, partitionOrder } from './partition-access.ts';
+import type { BuildContext } from './physical-inner.ts';
+import { Resolver } from './resolve.ts';
+
+/** What the plan above requires of a scan. */
+interface ScanGoal {
+  /** An order that the path provides. */
+  readonly order?: readonly SortItem[];
+  readonly expectedRows?: number | undefined;
+}
+
+export function buildPath(
+  plan: DataSource,
+  path: AccessPath,
+  context: BuildContext,
+  { order = [], expectedRows }: ScanGoal = {},
+): PhysicalPlan {
+  const given = context.given?.get(plan);
+  const { database, alias, table, lock } = plan;
+  const { columns, offsets } = given === undefined ? columnsToRead(plan, path) : plan;
+  const values = new Resolver([], given?.outer ?? context.outer);
+  const rows = new Resolver(columns, context.outer);
+  const estimatedRows = Math.round(path.estimatedRows);
+  const passingRows = Math.min(estimatedRows, Math.round(estimateRows(plan)));
+  const partitions = partitionAccess(plan, values.expression);
+  const own = { columns, database, alias, table, offsets, lock, estimatedRows, passingRows };
+  const access = partitions === undefined ? own : { ...own, partitions };
+  if (path.isPoint && given === undefined) {
+    const key = path.ranges.points.map((point) => values.expression(point.values[0] as Expression));
+    const index =
+      path.index ?? (table.isCommonHandle ? table.indexes.find((candidate) => candidate.primary) : undefined);
+    return { kind: 'point-get', ...access, index, key, conditions: rows.all(path.residual) };
+  }
+  const givenBy = given?.number ?? path.search?.number;
+  const { skipping } = path;
+  const across = partitionOrder(plan, path, order);
+  const scan: PhysicalPlan = {
+    kind: 'scan',
+    ...access,
+    ...resolved(path, values),
+    covering: path.covering,
+    reverse: order.length > 0 && providesOrder(plan, path, order) === 'reverse',
+    conditions: rows.all(path.residual),
+    ...(order.length > 0 && { providesOrder: true }),
+    ...(expectedRows === undefined ? {} : { expectedRows }),
+    ...(across && { partitionOrder: across === 'sequence' ? across : rows.order(leadingColumns(order, columns)) }),
+    ...(ordersByUnsignedSuffix(plan, path, order) ? { ordersUnsignedHandles: true } : {}),
+    ...(givenBy === undefined ? {} : { givenBy }),
+    ...(path.search?.readsAllIf && { readsAllIf: values.expression(path.search.readsAllIf) }),
+    ...(path.merged && { merged: path.merged.map((side) => resolved(side, values)) }),
+    ...(skipping && { skipping: { ...skipping, ranges: mapRanges(skipping.ranges, values.expression) } }),
+    ...(readsColumns(plan) ? { isColumnar: true } : {}),
+  };
+  const { search } = path;
+  if (search === undefined || lock !== undefined || given !== undefined) return scan;
+  const items = [{ expression: rows.expression(search.match), descending: true }];
+  return { kind: 'sort', columns, estimatedRows, child: scan, items };
+}
+
+function resolved({ index, ranges, array, window }: KeyAccess, values: Resolver): KeyAccess {
+  const access = { index, ranges: mapRanges(ranges, values.expression) };
+  if (window !== undefined) {
+    const readsAllIf = window.readsAllIf && values.expression(window.readsAllIf);
+    return { ...access, window: { geometry: values.expression(window.geometry), readsAllIf } };
+  }
+  return array === undefined ? access : { ...access, array: { ...array, wanted: values.expression(array.wanted) } };
+}
+
+/** Omits the columns that are needed only by conditions that the ranges fully cover. */
+function columnsToRead(plan: DataSource, path: AccessPath): Pick<DataSource, 'columns' | 'offsets'> {
+  const { columns, offsets, onlyTested, lock } = plan;
+  const isPlain = !path.isPoint && path.search === undefined && !findsRecords(path);
+  if (onlyTested === undefined || lock !== undefined || !isPlain) return plan;
+  const tested = new Set<number>();
+  for (const condition of path.residual) columnUids(condition, tested);
+  const isRead = columns.map(({ uid }) => !onlyTested.has(uid) || tested.has(uid));
+  return { columns: columns.filter((_, i) => isRead[i]), offsets: offsets.filter((_, i) => isRead[i]) };
+}
+
+/** Returns the leading items that are columns of the table. A path provides an order only if these make it total. */
+function leadingColumns(order: readonly SortItem[], columns: readonly PlanColumn[]): readonly SortItem[] {
+  const end = order.findIndex(
+    ({ expression }) => expression.kind !== 'column' || !columns.some(({ uid }) => uid === expression.index),
+  );
+  return end < 0 ? order : order.slice(0, end);
+}

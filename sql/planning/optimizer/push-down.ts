@@ -1,0 +1,328 @@
+/**
+ * Coprocessor pushdown. Filters, projections, partial aggregates, top-N and limits above a scan become a request that
+ * the stores evaluate. The merging operators stay above the reader, so rows, order and types are the same as without
+ * pushdown.
+ *
+ * It runs on finished physical plans, in which columns are positions and outer columns are parameters. An operator that
+ * a store cannot evaluate (`CoprocessorAbilities`) stays on the gateway, with everything above it. A constant subexpression that
+ * a store cannot evaluate is computed on the gateway once per execution and sent as a parameter.
+ */
+
+import type { ColumnExpression, Expression } from '../../../engine/index.ts';
+import {
+  type CoprocessorAbilities,
+  type DagExecutor,
+  type DagRequest,
+  isPushableAggregate,
+} from '../../../tikv-lite/index.ts';
+import { isExecutionConstant, isVolatile, readsFallibleParameter, rewrite } from '../plan/expressions.ts';
+import type { PlanColumn, SortItem } from '../plan/logical-plan.ts';
+import {
+  findsRecords,
+  mapPhysicalChildren,
+  type PhysicalAggregate,
+  type PhysicalDistinct,
+  type PhysicalPlan,
+  type PhysicalProject,
+  type PhysicalReader,
+  type PhysicalScan,
+} from '../plan/physical-plan.ts';
+import { hasWholeKeys } from './access-path.ts';
+import type { OptimizerContext } from './optimizer-context.ts';
+import { splitAggregation } from './partial-aggregation.ts';
+import { handleColumn, isForIndex, isLookup, lookupReader, withConditions, withLimit } from './push-down-lookup.ts';
+
+/** Functions with branches that may never be taken, so their arguments are not precomputed. */
+const BRANCHING: ReadonlySet<string> = new Set(['if', 'case', 'ifnull', 'coalesce', 'nullif']);
+const CONDITION_SHARE = 0.5;
+
+type TopN = Extract<PhysicalPlan, { kind: 'top-n' }>;
+
+/** Returns the pushdown rule for one statement. A subplan that is used in several places stays shared. */
+export function pushDown(
+  context: OptimizerContext,
+  stores: CoprocessorAbilities,
+): (plan: PhysicalPlan) => PhysicalPlan {
+  const rule = new PushDown(context, stores);
+  return (plan) => settled(rule.place(plan));
+}
+
+class PushDown {
+  readonly #context: OptimizerContext;
+  readonly #stores: CoprocessorAbilities;
+  readonly #placed = new Map<PhysicalPlan, PhysicalPlan>();
+
+  constructor(context: OptimizerContext, stores: CoprocessorAbilities) {
+    this.#context = context;
+    this.#stores = stores;
+  }
+
+  readonly place = (plan: PhysicalPlan): PhysicalPlan => {
+    let placed = this.#placed.get(plan);
+    if (placed === undefined) {
+      placed = this.#place(plan);
+      this.#placed.set(plan, placed);
+    }
+    return placed;
+  };
+
+  #place(plan: PhysicalPlan): PhysicalPlan {
+    switch (plan.kind) {
+      case 'scan':
+        return this.#scan(plan);
+      case 'filter': {
+        const child = this.place(plan.child);
+        return isOpen(child) && plan.isConstant !== true
+          ? this.#filter(child, plan.conditions, plan)
+          : { ...plan, child: settled(child) };
+      }
+      case 'project': {
+        const child = this.place(plan.child);
+        const pushed = isOpen(child) ? this.#project(child, plan.expressions, plan.columns) : undefined;
+        return pushed ?? { ...plan, child: settled(child) };
+      }
+      case 'aggregate': {
+        const child = this.place(plan.child);
+        return (
+          (isWhole(child) ? this.#aggregate({ ...plan, isOrdered: false }, child) : undefined) ?? {
+            ...plan,
+            child: settled(child),
+          }
+        );
+      }
+      case 'distinct': {
+        const child = this.place(plan.child);
+        return { ...plan, child: (isWhole(child) ? this.#ifRun(distinct(plan, child)) : undefined) ?? settled(child) };
+      }
+      case 'top-n': {
+        const child = this.place(plan.child);
+        if (plan.found === 'all') return { ...plan, child: settled(child) };
+        const pushed = isWhole(child)
+          ? this.#topN(plan, child)
+          : this.#belowProjection(plan.child, (reader, project) => this.#topN(overInput(plan, project), reader));
+        return { ...plan, child: pushed ?? settled(child) };
+      }
+      case 'limit': {
+        const child = this.place(plan.child);
+        const { count, offset } = plan;
+        if (plan.found === 'all') return { ...plan, child: settled(child) };
+        const limit = { kind: 'limit', count, offset } as const;
+        if (isLookup(child)) return { ...plan, child: settled(this.#ifRun(withLimit(child, limit)) ?? child) };
+        const limited = (reader: PhysicalReader): PhysicalReader | undefined =>
+          this.#ifRun(extend(reader, limit, { rows: plan.estimatedRows }));
+        const pushed = isOpen(child) ? limited(child) : this.#belowProjection(plan.child, limited);
+        return { ...plan, child: pushed ?? settled(child) };
+      }
+      default:
+        return mapPhysicalChildren(plan, (child) => settled(this.place(child)));
+    }
+  }
+
+  /** Pushes a top-N or a limit past a projection that stays on the gateway, which then computes fewer rows. */
+  #belowProjection(
+    plan: PhysicalPlan,
+    push: (reader: PhysicalReader, project: PhysicalProject) => PhysicalReader | undefined,
+  ): PhysicalProject | undefined {
+    if (plan.kind !== 'project' || plan.expressions.some(isVolatile)) return undefined;
+    const input = this.place(plan.child);
+    const child = isWhole(input) ? push(input, plan) : undefined;
+    return child && { ...plan, child };
+  }
+
+  /** Returns the reader if the stores run its DAGs. */
+  #ifRun(reader: PhysicalReader): PhysicalReader | undefined {
+    const { dag, lookup } = reader;
+    return this.#stores.runs(dag) && (lookup === undefined || this.#stores.runs(lookup.dag)) ? reader : undefined;
+  }
+
+  /**
+   * Converts a scan to a reader if possible. Not pushed down are lists of whole keys, which are batch gets, locking
+   * scans, indexes with descending parts, which tipb does not support, and index lookups in tables with a common handle
+   * or partitions. Neither are scans that must stop after a few rows or restore an order that the keys lack.
+   */
+  #scan(plan: PhysicalScan): PhysicalPlan {
+    if (findsRecords(plan) || (plan.givenBy === undefined && hasWholeKeys(plan))) return plan;
+    if (plan.ordersUnsignedHandles === true) return plan;
+    if (plan.expectedRows !== undefined || plan.partitionOrder !== undefined) return plan;
+    if (plan.lock !== undefined || plan.index?.columns.some((part) => part.descending) === true) return plan;
+    const isLookup = plan.index !== undefined && !plan.covering;
+    if (isLookup && (plan.table.isCommonHandle || plan.table.partitioning !== undefined)) return plan;
+    const { table, index, offsets, reverse, columns, estimatedRows } = plan;
+    const types = columns.map((column) => column.type);
+    const dag: DagRequest = { scan: { table, index, offsets, types, reverse }, executors: [] };
+    const scan: PhysicalScan = { ...plan, conditions: [] };
+    const reader: PhysicalReader = { kind: 'reader', columns, estimatedRows, scan, dag, computed: [] };
+    const open = isLookup ? lookupReader(reader, this.#context.rowIdType) : reader;
+    if (this.#ifRun(open) === undefined || (isLookup && !this.#stores.looksUp(open.dag))) return plan;
+    return plan.conditions.length === 0 ? open : this.#filter(open, plan.conditions, plan);
+  }
+
+  #filter(
+    reader: PhysicalReader,
+    conditions: readonly Expression[],
+    whole: { readonly columns: readonly PlanColumn[]; readonly estimatedRows: number },
+  ): PhysicalPlan {
+    const near: Expression[] = [];
+    const far: Expression[] = [];
+    const nearest: Expression[] = [];
+    const parts = new Parts(this.#context, this.#stores);
+    for (const condition of conditions) {
+      const part = this.#stores.filters(condition) ? parts.part(condition) : undefined;
+      if (part === undefined) far.push(condition);
+      else if (isForIndex(reader, part)) nearest.push(part);
+      else near.push(part);
+    }
+    const rows = far.length === 0 ? whole.estimatedRows : Math.max(1, reader.estimatedRows * CONDITION_SHARE);
+    const options = { rows: Math.round(rows), computed: parts.computed };
+    const entries = nearest.length === 0 ? reader : withConditions(reader, nearest, options);
+    const computed = nearest.length === 0 ? options : { rows: options.rows };
+    const below = near.length === 0 ? entries : extend(entries, { kind: 'selection', conditions: near }, computed);
+    if (far.length === 0) return below;
+    const { columns, estimatedRows } = whole;
+    return { kind: 'filter', columns, estimatedRows, child: settled(below), conditions: far };
+  }
+
+  #project(
+    reader: PhysicalReader,
+    expressions: readonly Expression[],
+    columns: readonly PlanColumn[],
+  ): PhysicalReader | undefined {
+    const parts = new Parts(this.#context, this.#stores);
+    const pushed = parts.all(expressions);
+    if (pushed === undefined || (reader.lookup !== undefined && reader.dag.executors.length === 0)) return undefined;
+    const options = { rows: reader.estimatedRows, columns, computed: parts.computed };
+    const handle = reader.lookup === undefined ? [] : [handleColumn(reader)];
+    return this.#ifRun(extend(reader, { kind: 'projection', expressions: [...pushed, ...handle] }, options));
+  }
+
+  #aggregate(plan: PhysicalAggregate, reader: PhysicalReader): PhysicalAggregate | undefined {
+    const parts = new Parts(this.#context, this.#stores);
+    const halves = splitAggregation(plan, {
+      resolve: this.#context.resolveOptions,
+      all: (expressions) => parts.all(expressions),
+      computes: isPushableAggregate,
+    });
+    if (halves === undefined) return undefined;
+    const { groupBy, aggregates, columns } = halves;
+    const options = { rows: plan.estimatedRows, columns, computed: parts.computed };
+    const partial = this.#ifRun(extend(reader, { kind: 'aggregation', groupBy, aggregates }, options));
+    return partial && halves.final(partial);
+  }
+
+  #topN(plan: TopN, reader: PhysicalReader): PhysicalReader | undefined {
+    const parts = new Parts(this.#context, this.#stores);
+    const items: SortItem[] = [];
+    for (const { expression, descending } of plan.items) {
+      const part = parts.part(expression);
+      if (part === undefined) return undefined;
+      items.push({ expression: part, descending });
+    }
+    const { count, offset } = plan;
+    const options = { rows: plan.estimatedRows, computed: parts.computed };
+    return this.#ifRun(extend(reader, { kind: 'top-n', items, count, offset }, options));
+  }
+}
+
+/** Rewrites expressions for a store, and collects the subexpressions that the gateway must precompute. */
+class Parts {
+  readonly computed: { slot: number; expression: Expression }[] = [];
+  readonly #context: OptimizerContext;
+  readonly #stores: CoprocessorAbilities;
+
+  constructor(context: OptimizerContext, stores: CoprocessorAbilities) {
+    this.#context = context;
+    this.#stores = stores;
+  }
+
+  all(expressions: readonly Expression[]): Expression[] | undefined {
+    const parts: Expression[] = [];
+    for (const expression of expressions) {
+      const part = this.part(expression);
+      if (part === undefined) return undefined;
+      parts.push(part);
+    }
+    return parts;
+  }
+
+  /** Undefined when the store cannot compute it. */
+  part(expression: Expression): Expression | undefined {
+    if (this.#stores.evaluates(expression)) return expression;
+    const { length } = this.computed;
+    const part = this.#withParameters(expression);
+    if (this.#stores.evaluates(part)) return part;
+    this.computed.length = length;
+    return undefined;
+  }
+
+  /** Replaces the constant subexpressions that the store cannot evaluate. */
+  #withParameters(expression: Expression): Expression {
+    if (expression.kind !== 'call') return expression;
+    if (isExecutionConstant(expression))
+      return this.#stores.evaluates(expression) ? expression : (this.#compute(expression) ?? expression);
+    if (BRANCHING.has(expression.name)) return expression;
+    return { ...expression, args: expression.args.map((arg) => this.#withParameters(arg)) };
+  }
+
+  #compute(expression: Expression): Expression | undefined {
+    if (expression.type.class === 'json' || readsFallibleParameter(expression)) return undefined;
+    const slot = this.#context.nextSlot();
+    this.computed.push({ slot, expression });
+    return { kind: 'parameter', index: slot, type: expression.type };
+  }
+}
+
+/**
+ * Reverts a reader to a plain scan if nothing was pushed and most columns are read, because raw rows are cheaper to
+ * send.
+ */
+function settled(plan: PhysicalPlan): PhysicalPlan {
+  if (plan.kind !== 'reader' || plan.dag.executors.length > 0) return plan;
+  const { offsets, table } = plan.scan;
+  if (plan.lookup !== undefined) return plan.lookup.conditions.length > 0 ? plan : plan.scan;
+  return offsets.length * 2 > table.columns.length ? plan.scan : plan;
+}
+
+/** Returns whether the plan is a reader to which more operators can be added. */
+function isOpen(plan: PhysicalPlan): plan is PhysicalReader {
+  if (plan.kind !== 'reader') return false;
+  const last = plan.dag.executors.at(-1);
+  return last === undefined || last.kind === 'selection' || last.kind === 'projection';
+}
+
+/** Like `isOpen`, but excludes index lookups, whose rows are reordered after they are computed. */
+function isWhole(plan: PhysicalPlan): plan is PhysicalReader {
+  return isOpen(plan) && plan.lookup === undefined;
+}
+
+function extend(
+  reader: PhysicalReader,
+  executor: DagExecutor,
+  options: {
+    readonly rows: number;
+    readonly columns?: readonly PlanColumn[];
+    readonly computed?: PhysicalReader['computed'];
+  },
+): PhysicalReader {
+  return {
+    ...reader,
+    columns: options.columns ?? reader.columns,
+    estimatedRows: options.rows,
+    dag: { ...reader.dag, executors: [...reader.dag.executors, executor] },
+    computed: [...reader.computed, ...(options.computed ?? [])],
+  };
+}
+
+/** Returns the top-N with its keys expressed over the input of the projection below it. */
+function overInput(plan: TopN, { expressions }: PhysicalProject): TopN {
+  const inlined = (node: Expression): Expression | undefined =>
+    node.kind === 'column' ? expressions[node.index] : undefined;
+  return { ...plan, items: plan.items.map((item) => ({ ...item, expression: rewrite(item.expression, inlined) })) };
+}
+
+/** Each store removes its own duplicates. The Distinct above removes those between stores. */
+function distinct(plan: PhysicalDistinct, reader: PhysicalReader): PhysicalReader {
+  const groupBy = reader.columns.map(
+    ({ type, name }, index): ColumnExpression => ({ kind: 'column', index, type, name }),
+  );
+  return extend(reader, { kind: 'aggregation', groupBy, aggregates: [] }, { rows: plan.estimatedRows });
+}

@@ -1,0 +1,145 @@
+/** Narrows an IN, ANY or ALL subquery to the rows that can decide the result, to avoid comparing every pair. */
+
+import type { Expression } from '../../../engine/index.ts';
+import { columnOrigins } from '../plan/column-origins.ts';
+import {
+  columnUids,
+  conjuncts,
+  connected,
+  isNotNull,
+  isNull,
+  isVolatile,
+  touches,
+  uidsOf,
+} from '../plan/expressions.ts';
+import type { Join, LogicalPlan } from '../plan/logical-plan.ts';
+import { firstRow, fixedSelect, join, select, sort, unionAll } from '../plan/plan-builders.ts';
+import { freeUids, hasSideEffects } from '../plan/plan-walk.ts';
+import { estimateRows } from './cardinality.ts';
+import { lookupCost, readCost } from './cost.ts';
+import { RUN_COST } from './cost-units.ts';
+import { pushDownPredicates } from './rules/predicate-pushdown.ts';
+import { shareOf } from './selectivity.ts';
+
+export interface DecidingRow {
+  readonly plan: LogicalPlan;
+  /** The cost for one left row. */
+  readonly cost: number;
+}
+
+/**
+ * For `value IN (subquery)`, returns a correlated plan for the one row that decides between TRUE, NULL and FALSE: a
+ * match, or else a NULL, or else any row if the value is NULL. Returns undefined unless running it for `asking` left
+ * rows is cheaper than reading the whole subquery.
+ */
+export function decidingRow(
+  left: LogicalPlan,
+  right: LogicalPlan,
+  comparison: Expression,
+  asking: number,
+): DecidingRow | undefined {
+  const equalities = conjuncts(comparison);
+  if (equalities.length > 1) return decidingRowOfSeveral(left, right, equalities, asking);
+  const [value, column] = comparison.kind === 'call' && comparison.name === '=' ? comparison.args : [];
+  if (value === undefined || column?.kind !== 'column' || isVolatile(value) || hasSideEffects(right)) return undefined;
+  if (touches(value, uidsOf(right.columns))) return undefined;
+  const where = (condition: Expression): LogicalPlan => pushDownPredicates(select(right, [condition]));
+  let cost = RUN_COST + lookupCost(join('semi', left, right, [comparison]), asking);
+  if (!(asking * cost < readCost(right))) return undefined;
+  const branches: LogicalPlan[] = [firstRow(where(comparison))];
+  if (mayBeNull(column, right)) {
+    const nulls = where(isNull(column));
+    cost += 2 * RUN_COST + readCost(nulls) / Math.max(1, estimateRows(nulls));
+    branches.push(firstRow(nulls));
+  }
+  if (mayBeNull(value, left)) branches.push(fixedSelect(firstRow(right), [isNull(value)]));
+  if (asking * cost >= readCost(right)) return undefined;
+  const compared = right.columns.filter(({ uid }) => uid === column.index);
+  const rows = unionAll(branches, compared);
+  return { plan: branches.length === 1 ? rows : firstRow(rows), cost };
+}
+
+/**
+ * Does the same for a row of values. Every row that can decide the result matches an indexed one of the equalities, or
+ * has NULL on one side of it.
+ */
+function decidingRowOfSeveral(
+  left: LogicalPlan,
+  right: LogicalPlan,
+  equalities: readonly Expression[],
+  asking: number,
+): DecidingRow | undefined {
+  const comparison = connected('and', equalities);
+  if (isVolatile(comparison) || hasSideEffects(right) || asking * RUN_COST >= readCost(right)) return undefined;
+  const where = (...conditions: Expression[]): LogicalPlan => pushDownPredicates(select(right, conditions));
+  const compared = right.columns.filter(({ uid }) => columnUids(comparison).has(uid));
+  const isUnknown = isNull(comparison);
+  let best: DecidingRow | undefined;
+  for (const key of equalities) {
+    const [value, column] = key.kind === 'call' && key.name === '=' ? key.args : [];
+    if (value === undefined || column?.kind !== 'column' || touches(value, uidsOf(right.columns))) continue;
+    const others = equalities.filter((other) => other !== key);
+    const untilMatch = (rows: LogicalPlan): number => readCost(rows) / Math.max(1, estimateRows(select(rows, others)));
+    const branches: LogicalPlan[] = [firstRow(where(...equalities)), firstRow(where(key, isUnknown))];
+    let cost = 2 * (RUN_COST + lookupCost(join('semi', left, right, [key]), asking));
+    if (mayBeNull(column, right)) {
+      branches.push(firstRow(where(isNull(column), isUnknown)));
+      cost += RUN_COST + untilMatch(where(isNull(column)));
+    }
+    if (mayBeNull(value, left)) {
+      branches.push(fixedSelect(firstRow(where(isUnknown)), [isNull(value)]));
+      cost += shareOf(isNull(value), columnOrigins(left)) * untilMatch(right);
+    }
+    if (asking * cost < readCost(right) && cost < (best?.cost ?? Number.POSITIVE_INFINITY))
+      best = { plan: firstRow(unionAll(branches, compared)), cost };
+  }
+  return best;
+}
+
+/** The type of an expression may be older than an outer join that made its column nullable. */
+function mayBeNull(value: Expression, input: LogicalPlan): boolean {
+  if (value.kind !== 'column' || value.type.nullable) return true;
+  return input.columns.find(({ uid }) => uid === value.index)?.type.nullable !== false;
+}
+
+/** Converts NOT IN to an anti join with a correlated right side, if `decidingRow` finds that worthwhile. */
+export function asAntiJoin(
+  { left, right, conditions }: Join,
+  asking: number,
+): { readonly join: Join; readonly cost: number } | undefined {
+  const [comparison, ...others] = conditions;
+  const deciding = comparison && others.length === 0 ? decidingRow(left, right, comparison, asking) : undefined;
+  return deciding && { join: join('anti', left, deciding.plan, []), cost: deciding.cost };
+}
+
+/** For each operator, whether the largest right-hand value is the one most likely to satisfy it. */
+const WANTS_GREATEST: Readonly<Record<string, boolean>> = { '<': true, '<=': true, '>': false, '>=': false };
+/** Below this number of pairs, the rewrite is not worthwhile. */
+const MANY_PAIRS = 10_000;
+
+/**
+ * For `value < ANY (subquery)` and similar, returns a plan for only the largest or smallest row, plus one NULL row if
+ * `countsNull` is set.
+ */
+export function extremeRows(
+  left: LogicalPlan,
+  right: LogicalPlan,
+  comparison: Expression,
+  countsNull: boolean,
+): LogicalPlan | undefined {
+  const wantsGreatest = comparison.kind === 'call' ? WANTS_GREATEST[comparison.name] : undefined;
+  if (comparison.kind !== 'call' || wantsGreatest === undefined) return undefined;
+  const [asking, own] = [uidsOf(left.columns), uidsOf(right.columns)];
+  const side = comparison.args.findIndex((arg) => touches(arg, own));
+  const [column, value] = [comparison.args[side], comparison.args[1 - side]];
+  if (column?.kind !== 'column' || value === undefined || touches(value, own)) return undefined;
+  // These types sort in a different order than they compare.
+  if (['enum', 'set', 'json'].includes(column.type.class) || column.type.class !== value.type.class) return undefined;
+  if (estimateRows(left) * estimateRows(right) < MANY_PAIRS || hasSideEffects(right)) return undefined;
+  if ([...freeUids(right)].some((uid) => asking.has(uid))) return undefined;
+  const where = (condition: Expression): LogicalPlan => pushDownPredicates(select(right, [condition]));
+  const known = where(isNotNull(column));
+  const descending = wantsGreatest === (side === 1);
+  const extreme = firstRow(sort(known, [{ expression: column, descending }]));
+  return countsNull ? unionAll([extreme, firstRow(where(isNull(column)))], right.columns) : extreme;
+}

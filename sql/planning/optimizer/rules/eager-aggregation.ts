@@ -1,0 +1,120 @@
+/**
+ * Eager aggregation (Yan and Larson, 1995) for the columnar engine. A query that groups facts by the strings of their
+ * dimensions is first grouped by the numeric join keys, below the joins. The joins and the strings then see one row per
+ * key instead of one per fact.
+ */
+
+import { type AggregateDescriptor, type Expression, splitAggregate } from '../../../../engine/index.ts';
+import {
+  columnOf,
+  columnUids,
+  coveredBy,
+  isExecutionConstant,
+  isVolatile,
+  substituteColumns,
+  touches,
+  uidsOf,
+} from '../../plan/expressions.ts';
+import type { AggregateCall, Aggregation, LogicalPlan, PlanColumn } from '../../plan/logical-plan.ts';
+import { expressionsOf, mapChildren, mapOwnExpressions } from '../../plan/plan-walk.ts';
+import { readsOnlyColumns } from '../access-path.ts';
+import { estimateRows } from '../cardinality.ts';
+import type { OptimizerContext } from '../optimizer-context.ts';
+
+/** With fewer rows, a second aggregation costs more to compile than it saves. */
+const MIN_ROWS = 5000;
+/** The partial aggregation must leave at most this share of the rows that the whole one would read. */
+const MAX_SHARE = 0.25;
+/** Aggregates that may read the other side of a join, because repeated rows do not change them. */
+const IDEMPOTENT: ReadonlySet<string> = new Set(['min', 'max']);
+const SPLIT: ReadonlySet<string> = new Set(['count', 'sum', 'avg', 'min', 'max']);
+
+export function aggregateEagerly(plan: LogicalPlan, context: OptimizerContext): LogicalPlan {
+  const rebuilt = mapChildren(plan, (child) => aggregateEagerly(child, context));
+  if (rebuilt.kind !== 'aggregation' || rebuilt.groupBy.length === 0) return rebuilt;
+  const input = rebuilt.child.kind === 'expand' ? rebuilt.child.child : rebuilt.child;
+  if (input.kind !== 'join' || !readsOnlyColumns(input) || estimateRows(input) < MIN_ROWS) return rebuilt;
+  if (!rebuilt.aggregates.every(({ descriptor }) => isSplittable(descriptor))) return rebuilt;
+  const groups = [...rebuilt.groupBy, ...(input === rebuilt.child ? [] : expressionsOf(rebuilt.child))];
+  if (groups.some(isVolatile) || !groups.some(({ type }) => type.class === 'string')) return rebuilt;
+  const [best] = placesIn(input, groups, rebuilt.aggregates).sort((one, other) => one.groups - other.groups);
+  return best === undefined || best.groups > estimateRows(input) * MAX_SHARE ? rebuilt : split(rebuilt, best, context);
+}
+
+/** The arguments are computed for rows that the joins drop, so they must not fail for some rows. Exact sums have no order. */
+function isSplittable({ name, distinct, args }: AggregateDescriptor): boolean {
+  return SPLIT.has(name) && !distinct && args.every(isSafe);
+}
+
+const MAX_PRECISION = 65;
+
+/** Arithmetic whose result fits into the widest DECIMAL cannot overflow. */
+function isSafe(expression: Expression): boolean {
+  const { class: typeClass, length } = expression.type;
+  if (expression.kind !== 'call') return typeClass === 'int' || typeClass === 'decimal';
+  const { name, args } = expression;
+  const isArithmetic = ['+', '-', '*', 'to decimal'].includes(name) || (name === '/' && isExecutionConstant(args[1]!));
+  return isArithmetic && typeClass === 'decimal' && length < MAX_PRECISION && args.every(isSafe);
+}
+
+/** An input of the joins that can be aggregated by `keys`, which are its columns that are read above it. */
+interface Place {
+  readonly input: LogicalPlan;
+  readonly keys: readonly PlanColumn[];
+  readonly groups: number;
+}
+
+function isComputedIn(own: ReadonlySet<number>, { descriptor }: AggregateCall): boolean {
+  return descriptor.args.every((arg) => coveredBy(arg, own));
+}
+
+/** `above` are the expressions above `plan`, apart from the aggregates. */
+function placesIn(plan: LogicalPlan, above: readonly Expression[], calls: readonly AggregateCall[]): Place[] {
+  if (plan.kind !== 'join' || plan.type !== 'inner') return [];
+  const needed = [...above, ...plan.conditions];
+  return [plan.left, plan.right].flatMap((input) => {
+    const own = uidsOf(input.columns);
+    const others = calls.filter((call) => !isComputedIn(own, call)).map(({ descriptor }) => descriptor);
+    if (others.some(({ name, args }) => !IDEMPOTENT.has(name) || args.some((arg) => touches(arg, own)))) return [];
+    const read = new Set(needed.flatMap((expression) => [...columnUids(expression)]));
+    const keys = input.columns.filter(({ uid }) => read.has(uid));
+    const deeper = placesIn(input, needed, calls);
+    // Equal integers and dates are identical, so a group's key can stand for those of its rows.
+    if (keys.length === 0 || keys.some(({ type }) => type.class !== 'int' && type.name !== 'date')) return deeper;
+    const groups = estimateRows({ kind: 'distinct', child: input, columns: keys });
+    const isReduced = groups <= estimateRows(input) * MAX_SHARE;
+    return isReduced ? [{ input, keys, groups }, ...deeper] : deeper;
+  });
+}
+
+function split(plan: Aggregation, { input, keys }: Place, context: OptimizerContext): Aggregation {
+  const own = uidsOf(input.columns);
+  const columns = keys.map((key): PlanColumn => ({ ...key, uid: context.nextUid() }));
+  const renamed = new Map(keys.map(({ uid }, i) => [uid, columnOf(columns[i] as PlanColumn)]));
+  const partials: AggregateCall[] = [];
+  const aggregates = plan.aggregates.map((call): AggregateCall => {
+    const halves = isComputedIn(own, call) ? splitAggregate(call.descriptor, context.resolveOptions) : undefined;
+    if (halves === undefined) return call;
+    const results = halves.partial.map((descriptor) => {
+      const column = { uid: context.nextUid(), type: descriptor.type, name: `partial ${descriptor.name}` };
+      partials.push({ uid: column.uid, descriptor });
+      columns.push(column);
+      return columnOf(column);
+    });
+    return { uid: call.uid, descriptor: halves.final(results) };
+  });
+  const partial: Aggregation = {
+    kind: 'aggregation',
+    child: input,
+    columns,
+    groupBy: keys.map(columnOf),
+    aggregates: partials,
+  };
+  const replace = (node: LogicalPlan): LogicalPlan => {
+    if (node === input) return partial;
+    const rebuilt = node.kind === 'join' || node.kind === 'expand' ? mapChildren(node, replace) : node;
+    return rebuilt === node ? node : mapOwnExpressions(rebuilt, (expression) => substituteColumns(expression, renamed));
+  };
+  const groupBy = plan.groupBy.map((expression) => substituteColumns(expression, renamed));
+  return { ...plan, child: replace(plan.child), groupBy, aggregates };
+}

@@ -1,0 +1,236 @@
+/**
+ * Cost-based join reordering. A group of inner joins, with the semi and anti joins above it, is flattened and rebuilt.
+ * Small groups compare all left-deep orders by dynamic programming (Selinger), and larger ones are ordered greedily. A
+ * semi join whose subquery is unique on the join key becomes an inner join and so may come first. A small subquery is
+ * deduplicated for this purpose if that avoids a table scan.
+ */
+
+import type { Expression } from '../../../../engine/index.ts';
+import { columnUids } from '../../plan/expressions.ts';
+import { hasOneRowPerKey } from '../../plan/functional-dependency.ts';
+import type { Join, LogicalPlan } from '../../plan/logical-plan.ts';
+import { join, keep, select } from '../../plan/plan-builders.ts';
+import { mapChildren } from '../../plan/plan-walk.ts';
+import { readsOnlyColumns } from '../access-path.ts';
+import { estimateRows } from '../cardinality.ts';
+import { lookupCost, readCost } from '../cost.ts';
+import { HASHED_ROW } from '../cost-units.ts';
+import { equiKeys } from '../equi-keys.ts';
+import { type JoinStep, stepCost } from '../join-cost.ts';
+import { findLookup } from '../physical-index-join.ts';
+import { type JoinCondition, type JoinInput, orderColumnarJoins } from './columnar-join-order.ts';
+import { isReorderable, withOpenedInputs } from './open-join-inputs.ts';
+
+/** More inputs than this are ordered greedily. */
+const MAX_COMPARED = 10;
+
+/** Avoiding the scan of a table is not worthwhile if it costs less than this share of the subquery. */
+const NOTABLE_SHARE = 0.25;
+
+export function reorderJoins(plan: LogicalPlan): LogicalPlan {
+  if (!isReorderable(plan)) return mapChildren(plan, reorderJoins);
+  const opened = withOpenedInputs(plan);
+  if (opened !== undefined) return reorderJoins(opened);
+  const group = new Group();
+  group.take(plan);
+  const joined = select(readsOnlyColumns(plan) ? group.columnar() : group.ordered(), group.left);
+  return group.hasMoreColumns ? keep(joined, plan.columns) : joined;
+}
+
+/** The best plan found for one set of inputs. */
+interface State {
+  readonly cost: number;
+  readonly make: () => LogicalPlan;
+}
+
+interface Step {
+  readonly all: bigint;
+  readonly join: JoinStep;
+  readonly isConnected: boolean;
+  readonly cost: number;
+}
+
+class Group {
+  readonly inputs: JoinInput[] = [];
+  hasMoreColumns = false;
+  /** The conditions that reference fewer than two inputs, and so belong to no join. */
+  left: readonly Expression[] = [];
+  readonly #expressions: Expression[] = [];
+  readonly #filters: Join[] = [];
+  #conditions: readonly JoinCondition[] = [];
+  /** The row estimate for each set of inputs, which is independent of their order. */
+  readonly #rows = new Map<bigint, number>();
+  /** The per-row index lookup cost, by input and set of conditions. */
+  readonly #lookups = new Map<string, number>();
+
+  take(plan: Join): void {
+    this.#flatten(plan);
+    const places = new Map<number, bigint>();
+    const addColumns = (columns: LogicalPlan['columns'], place: number): void => {
+      for (const { uid } of columns) places.set(uid, 1n << BigInt(place));
+    };
+    this.inputs.forEach(({ plan: input }, i) => {
+      addColumns(input.columns, i);
+    });
+    const needsOf = (expressions: readonly Expression[]): bigint => {
+      let needs = 0n;
+      for (const expression of expressions) for (const uid of columnUids(expression)) needs |= places.get(uid) ?? 0n;
+      return needs;
+    };
+    for (const { type, right, conditions } of this.#filters) {
+      const input = reorderJoins(right);
+      const keys = type === 'semi' ? this.#eachKeyOnce(input, conditions) : undefined;
+      if (keys !== undefined) {
+        addColumns(keys.columns, this.inputs.length);
+        this.inputs.push({ plan: keys, type: 'inner', conditions: [], needs: 0n });
+        this.#expressions.push(...conditions);
+        this.hasMoreColumns = true;
+      } else {
+        this.inputs.push({ plan: input, type, conditions, needs: needsOf(conditions) });
+      }
+    }
+    const conditions = this.#expressions.map((expression) => ({ expression, needs: needsOf([expression]) }));
+    const isJoining = ({ needs }: JoinCondition): boolean => (needs & (needs - 1n)) !== 0n;
+    this.#conditions = conditions.filter(isJoining);
+    this.left = conditions.filter((condition) => !isJoining(condition)).map(({ expression }) => expression);
+  }
+
+  /**
+   * Returns a semi join's subquery if it is unique on the join key, or its distinct keys if looking them up is
+   * worthwhile.
+   */
+  #eachKeyOnce(subquery: LogicalPlan, conditions: readonly Expression[]): LogicalPlan | undefined {
+    if (hasOneRowPerKey(subquery, conditions)) return subquery;
+    for (const { plan: table, type } of this.inputs) {
+      const { left: keys, others } = equiKeys(join('inner', subquery, table, conditions));
+      // Values that are distinct in their own type may be equal after a cast, so the keys must be plain columns.
+      if (type !== 'inner' || others.length > 0 || keys.some(({ kind }) => kind !== 'column')) continue;
+      const uids = new Set(keys.flatMap((key) => [...columnUids(key)]));
+      const child = keep(
+        subquery,
+        subquery.columns.filter(({ uid }) => uids.has(uid)),
+      );
+      const distinct: LogicalPlan = { kind: 'distinct', child, columns: child.columns };
+      const lookup = findLookup(join('inner', distinct, table, conditions));
+      if (lookup === undefined || readCost(table) < readCost(distinct) * NOTABLE_SHARE) continue;
+      // Without an index into the subquery, the semi join reads all of it too.
+      const isReadAnyway = !Number.isFinite(lookupCost(join('semi', table, subquery, conditions), 1));
+      const reading = isReadAnyway ? estimateRows(subquery) * HASHED_ROW : readCost(distinct);
+      if (reading + lookup.cost < readCost(table) / 2) return distinct;
+    }
+    return undefined;
+  }
+
+  #flatten(plan: LogicalPlan): void {
+    if (!isReorderable(plan)) {
+      this.inputs.push({ plan: reorderJoins(plan), type: 'inner', conditions: [], needs: 0n });
+      return;
+    }
+    this.#flatten(plan.left);
+    if (plan.type === 'inner') {
+      this.#flatten(plan.right);
+      this.#expressions.push(...plan.conditions);
+    } else {
+      this.#filters.push(plan);
+    }
+  }
+
+  columnar(): LogicalPlan {
+    return orderColumnarJoins(this.inputs, this.#conditions);
+  }
+
+  ordered(): LogicalPlan {
+    return this.inputs.length > MAX_COMPARED ? this.#greedy() : this.#best();
+  }
+
+  /** Finds the cheapest order by dynamic programming over the sets of inputs. */
+  #best(): LogicalPlan {
+    const states = this.#starts();
+    const whole = (1n << BigInt(this.inputs.length)) - 1n;
+    for (let joined = 1n; joined < whole; joined++) {
+      const state = states.get(joined);
+      if (state === undefined) continue;
+      for (const { all, join: step, cost } of this.#steps(state.make(), joined)) {
+        const total = state.cost + cost;
+        // The first order is always kept, so that there is a plan even if no cost is comparable.
+        const known = states.get(all);
+        if (known === undefined || total < known.cost) states.set(all, stateOf(step, total));
+      }
+    }
+    return (states.get(whole) as State).make();
+  }
+
+  #greedy(): LogicalPlan {
+    const starts = [...this.#starts()].sort(([, one], [, other]) => one.cost - other.cost);
+    let [joined, { make }] = starts[0] as [bigint, State];
+    let plan = make();
+    for (let count = 1; count < this.inputs.length; count++) {
+      const next = this.#steps(plan, joined).reduce((best, step) => (step.cost < best.cost ? step : best));
+      plan = joinOf(next.join);
+      joined = next.all;
+    }
+    return plan;
+  }
+
+  #starts(): Map<bigint, State> {
+    const starts = new Map<bigint, State>();
+    this.inputs.forEach(({ plan, type }, i) => {
+      if (type === 'inner') starts.set(1n << BigInt(i), { cost: readCost(plan), make: () => plan });
+    });
+    return starts;
+  }
+
+  /** Returns the possible next joins. Cross joins are considered only if no input is connected by a condition. */
+  #steps(left: LogicalPlan, joined: bigint): readonly Step[] {
+    const steps: Step[] = [];
+    for (let next = 0; next < this.inputs.length; next++) {
+      const bit = 1n << BigInt(next);
+      const { plan: right, type, conditions: own, needs } = this.inputs[next] as JoinInput;
+      if ((joined & bit) !== 0n || (needs & joined) !== needs) continue;
+      const all = joined | bit;
+      const between = this.#conditions.filter(
+        (other) => (other.needs & bit) !== 0n && (other.needs & all) === other.needs,
+      );
+      const conditions = type === 'inner' ? between.map(({ expression }) => expression) : own;
+      const step = { left, right, type, conditions };
+      const key = `${next} ${between.map((condition) => this.#conditions.indexOf(condition)).join()}`;
+      const cost = stepCost(step, this.#rowsOf(all, step), this.#lookup(key, step));
+      steps.push({ all, join: step, isConnected: conditions.length > 0, cost });
+    }
+    const connected = steps.filter(({ isConnected }) => isConnected);
+    return connected.length > 0 ? connected : steps;
+  }
+
+  #rowsOf(all: bigint, step: JoinStep): number {
+    let rows = this.#rows.get(all);
+    if (rows === undefined) {
+      rows = estimateRows(joinOf(step));
+      this.#rows.set(all, rows);
+    }
+    return rows;
+  }
+
+  #lookup(key: string, step: JoinStep): number {
+    let cost = this.#lookups.get(key);
+    if (cost === undefined) {
+      cost = lookupCost(joinOf(step), 1);
+      this.#lookups.set(key, cost);
+    }
+    return cost;
+  }
+}
+
+function stateOf(step: JoinStep, cost: number): State {
+  let plan: LogicalPlan | undefined;
+  return {
+    cost,
+    make: () => {
+      plan ??= joinOf(step);
+      return plan;
+    },
+  };
+}
+
+function joinOf({ type, left, right, conditions }: JoinStep): Join {
+  return join(type, left, right, conditions);
+}

@@ -1,0 +1,107 @@
+/**
+ * Makes the tables inside views, derived tables and outer joins take part in join reordering. If a group of inner, semi
+ * and anti joins keeps only a part of such an input's rows, the input's projections, filters and outer joins are moved
+ * above the group. For example, `(a LEFT JOIN b) JOIN c` becomes `(a JOIN c) LEFT JOIN b`, provided that `c` is not
+ * joined on a column of `b`.
+ */
+
+import type { Expression } from '../../../../engine/index.ts';
+import { columnOf, isVolatile, substituteColumns, touches, uidsOf } from '../../plan/expressions.ts';
+import type { Join, LogicalPlan, Projection } from '../../plan/logical-plan.ts';
+import { join, keep, project, select } from '../../plan/plan-builders.ts';
+import { hasSideEffects } from '../../plan/plan-walk.ts';
+import { estimateRows } from '../cardinality.ts';
+
+/** A smaller input is cheap to read as a whole. */
+const MIN_ROWS = 100;
+/** An input is opened if it has this many times the rows of the group. */
+const MIN_REDUCTION = 2;
+
+/** Returns whether the plan is a join whose inputs may be reordered. */
+export function isReorderable(plan: LogicalPlan): plan is Join {
+  return plan.kind === 'join' && plan.type !== 'left' && !(plan.type === 'inner' && plan.straight);
+}
+
+/** Returns an equivalent plan in which the group has more inputs, or undefined if there is no input to open. */
+export function withOpenedInputs(group: Join): LogicalPlan | undefined {
+  const opener = new Opener(group);
+  const opened = opener.open(group, []);
+  if (opener.moved.length === 0) return undefined;
+  return keep(
+    opener.moved.reduce((rows, add) => add(rows), opened),
+    group.columns,
+  );
+}
+
+function containsJoin(plan: LogicalPlan): boolean {
+  if (plan.kind === 'projection' || plan.kind === 'selection') return containsJoin(plan.child);
+  return plan.kind === 'join' && !plan.straight;
+}
+
+class Opener {
+  /** The operators that go above the group, innermost first. */
+  readonly moved: ((rows: LogicalPlan) => LogicalPlan)[] = [];
+  readonly #group: Join;
+  /** For each moved projection, outermost first, the input columns behind its output columns. */
+  readonly #renames: ReadonlyMap<number, Expression>[] = [];
+
+  constructor(group: Join) {
+    this.#group = group;
+  }
+
+  /** `above` are the conditions of the joins above `plan` that stay in the group. */
+  open(plan: LogicalPlan, above: readonly Expression[]): LogicalPlan {
+    if (isReorderable(plan)) return this.#openSides(plan, above);
+    return containsJoin(plan) && this.#isReduced(plan) && !hasSideEffects(plan) ? this.#openInput(plan, above) : plan;
+  }
+
+  #openInput(node: LogicalPlan, above: readonly Expression[]): LogicalPlan {
+    if (node.kind === 'projection') return this.#openProjection(node, above);
+    if (node.kind === 'selection') {
+      if (node.isFixed === true || node.conditions.some(isVolatile)) return node;
+      const child = this.open(node.child, above);
+      if (child === node.child) return node;
+      this.moved.push((rows) => select(rows, node.conditions));
+      return child;
+    }
+    if (node.kind !== 'join' || node.conditions.some(isVolatile) || this.#reads(above, uidsOf(node.right.columns)))
+      return node;
+    const left = this.open(node.left, above);
+    this.moved.push((rows) => join('left', rows, node.right, node.conditions));
+    return left;
+  }
+
+  #isReduced(input: LogicalPlan): boolean {
+    const rows = estimateRows(input);
+    return rows > MIN_ROWS && rows >= MIN_REDUCTION * estimateRows(this.#group);
+  }
+
+  #openSides(plan: Join, above: readonly Expression[]): LogicalPlan {
+    const conditions = [...above, ...plan.conditions];
+    const left = this.open(plan.left, conditions);
+    const right = plan.type === 'inner' ? this.open(plan.right, conditions) : plan.right;
+    if (left === plan.left && right === plan.right) return plan;
+    return join(plan.type, left, right, plan.conditions.map(this.#renamed));
+  }
+
+  #openProjection(plan: Projection, above: readonly Expression[]): LogicalPlan {
+    const { columns, expressions } = plan;
+    const computed = uidsOf(columns.filter((_, i) => expressions[i]?.kind !== 'column'));
+    if (expressions.some(isVolatile) || this.#reads(above, computed)) return plan;
+    this.#renames.push(new Map(columns.map(({ uid }, i) => [uid, expressions[i] as Expression])));
+    const child = this.open(plan.child, above);
+    const own = uidsOf(columns);
+    this.moved.push((rows) => {
+      const others = rows.columns.filter(({ uid }) => !own.has(uid));
+      return project(rows, [...others, ...columns], [...others.map(columnOf), ...expressions]);
+    });
+    return child;
+  }
+
+  #reads(conditions: readonly Expression[], uids: ReadonlySet<number>): boolean {
+    return conditions.some((condition) => touches(this.#renamed(condition), uids));
+  }
+
+  readonly #renamed = (condition: Expression): Expression =>
+    this.#renames.reduce((renamed, byUid) => substituteColumns(renamed, byUid), condition);
+}

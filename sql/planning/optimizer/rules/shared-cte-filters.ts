@@ -1,0 +1,51 @@
+/**
+ * Predicate pushdown into a common table expression with several references. It is computed once for all of them, so it
+ * may omit only the rows that every reference rejects. The references keep their own conditions.
+ */
+
+import type { Expression } from '../../../../engine/index.ts';
+import { columnOf, connected, coveredBy, isVolatile, substituteColumns, uidsOf } from '../../plan/expressions.ts';
+import { type CteDefinition, type CteReference, childrenOf, type LogicalPlan } from '../../plan/logical-plan.ts';
+import { hasSideEffects } from '../../plan/plan-walk.ts';
+
+interface FilteredReference {
+  readonly reference: CteReference;
+  readonly conditions: readonly Expression[];
+}
+
+/** Sets `neededRows` of each definition whose references are all in `plan` and all have a filter directly above them. */
+export function filterSharedCtes(plan: LogicalPlan): LogicalPlan {
+  const found = new Map<CteDefinition, FilteredReference[]>();
+  collect(plan, [], found);
+  for (const [definition, references] of found) {
+    const { plan: query, isKept } = definition;
+    // A subquery that the statement uses in several places repeats its reference.
+    const count = new Set(references.map(({ reference }) => reference.columns[0]?.uid)).size;
+    if (query === undefined || isKept === true || count !== definition.references || hasSideEffects(query)) continue;
+    const filters = references.flatMap((reference) => filterOf(reference, query) ?? []);
+    if (filters.length === references.length) definition.neededRows = connected('or', filters);
+  }
+  return plan;
+}
+
+function collect(
+  plan: LogicalPlan,
+  conditions: readonly Expression[],
+  into: Map<CteDefinition, FilteredReference[]>,
+): void {
+  if (plan.kind === 'cte-reference')
+    into.set(plan.definition, [...(into.get(plan.definition) ?? []), { reference: plan, conditions }]);
+  for (const child of childrenOf(plan)) collect(child, plan.kind === 'selection' ? plan.conditions : [], into);
+}
+
+/** Returns the conditions of a reference in terms of the columns of the query, or undefined if it has none. */
+function filterOf({ reference, conditions }: FilteredReference, query: LogicalPlan): Expression | undefined {
+  const own = uidsOf(reference.columns);
+  const usable = conditions.filter((condition) => coveredBy(condition, own) && !isVolatile(condition));
+  if (usable.length === 0) return undefined;
+  const byUid = new Map<number, Expression>();
+  query.columns.forEach((column, i) => {
+    byUid.set(reference.columns[i]?.uid ?? -1, columnOf(column));
+  });
+  return substituteColumns(connected('and', usable), byUid);
+}

@@ -1,0 +1,246 @@
+/** Selectivity estimation: the fraction of rows that satisfy a condition, from column statistics. */
+
+import { type CallExpression, type Expression, localTimeOperand } from '../../../engine/index.ts';
+import type { ColumnEstimates, TableEstimates, ValueBound } from '../../schema/statistics/table-estimates.ts';
+import type { ColumnOrigin, ColumnOrigins } from '../plan/column-origins.ts';
+import { columnUids, conjuncts, isExecutionConstant } from '../plan/expressions.ts';
+import type { DataSource } from '../plan/logical-plan.ts';
+import { SPATIAL_SHARE, spatialRelation } from './spatial-conditions.ts';
+
+const EQUALITY = 0.05;
+const RANGE = 0.33;
+const OTHER = 0.5;
+const LIKE = 0.1;
+
+/** Returns the selectivity of a conjunction. */
+export function selectivityOfAll(conditions: readonly Expression[], origins: ColumnOrigins): number {
+  const facts = new Facts();
+  // A constant condition, such as `1 = 1`, passes all rows or none, and the plan only matters if it passes all.
+  const parts = conditions.flatMap((condition) => conjuncts(condition)).filter((part) => !isExecutionConstant(part));
+  let share = 1;
+  for (const part of withoutWiderLists(parts, origins)) if (!facts.take(part, origins)) share *= shareOf(part, origins);
+  return share * facts.share();
+}
+
+/**
+ * Keeps only the most selective of several OR and IN conditions on one column. They usually repeat each other, because
+ * one was derived from another.
+ */
+function withoutWiderLists(parts: readonly Expression[], origins: ColumnOrigins): readonly Expression[] {
+  const lists = parts.filter((part) => part.kind === 'call' && (part.name === 'or' || part.name === 'in'));
+  if (lists.length < 2) return parts;
+  const narrowest = new Map<number, Expression>();
+  const wider = new Set<Expression>();
+  for (const list of lists) {
+    const [uid, other] = columnUids(list);
+    if (uid === undefined || other !== undefined) continue;
+    const known = narrowest.get(uid);
+    const isNarrower = known === undefined || shareOf(list, origins) < shareOf(known, origins);
+    if (known !== undefined && known !== list) wider.add(isNarrower ? known : list);
+    if (isNarrower) narrowest.set(uid, list);
+  }
+  return parts.filter((part) => !wider.has(part));
+}
+
+/**
+ * Collects conjuncts on single columns, so that the two bounds of a range, and the columns of an index, are estimated
+ * together.
+ */
+class Facts {
+  readonly #bounds = new Map<ColumnEstimates, { rows: number; low?: ValueBound; high?: ValueBound }>();
+  readonly #equal = new Map<DataSource, Map<number, readonly Expression[]>>();
+
+  /** Returns false if the condition is not a comparison that this class handles. */
+  take(condition: Expression, origins: ColumnOrigins): boolean {
+    const comparison = comparisonOf(condition, origins);
+    if (comparison === undefined) return false;
+    const { origin, operator, values } = comparison;
+    const { figures } = origin.source;
+    if (operator === '=' || operator === 'in') {
+      const columns = this.#equal.get(origin.source) ?? new Map<number, readonly Expression[]>();
+      this.#equal.set(origin.source, columns);
+      const before = columns.get(origin.offset);
+      if (before === undefined || values.length < before.length) columns.set(origin.offset, values);
+      return true;
+    }
+    const value = values[0];
+    if (value === undefined || !isRange(operator)) return false;
+    const column = figures.column(origin.offset);
+    const bounds = this.#bounds.get(column) ?? { rows: figures.rows };
+    const side = operator[0] === '>' ? 'low' : 'high';
+    if (bounds[side] !== undefined) return false;
+    bounds[side] = { value, open: operator.length === 1 };
+    this.#bounds.set(column, bounds);
+    return true;
+  }
+
+  share(): number {
+    let share = 1;
+    for (const [column, { rows, low, high }] of this.#bounds) {
+      share *= rows === 0 ? 0 : column.rowsBetween(low, high) / rows;
+    }
+    for (const [{ figures }, columns] of this.#equal) share *= shareOfEqual(figures, columns);
+    return share;
+  }
+}
+
+function shareOfEqual(figures: TableEstimates, columns: ReadonlyMap<number, readonly Expression[]>): number {
+  if (figures.rows === 0) return 0;
+  if (!figures.isCollected || columns.size === 1) {
+    let share = 1;
+    for (const [offset, values] of columns) share *= figures.column(offset).rowsIn(values) / figures.rows;
+    return share;
+  }
+  const points = [...columns.values()].map((values) => ({ values, nullSafe: false }));
+  return figures.rowsInKey([...columns.keys()], { points, low: undefined, high: undefined }) / figures.rows;
+}
+
+/* ------------------------------------------------------------------ single conditions */
+
+/** A comparison of a table column with values that are constant during its scan, including columns of other tables. */
+interface Comparison {
+  readonly origin: ColumnOrigin;
+  readonly operator: string;
+  readonly values: readonly Expression[];
+}
+
+const SWAPPED: Readonly<Record<string, string>> = { '=': '=', '<': '>', '<=': '>=', '>': '<', '>=': '<=' };
+
+function isRange(operator: string): boolean {
+  return operator[0] === '<' || operator[0] === '>';
+}
+
+function comparisonOf(condition: Expression, origins: ColumnOrigins): Comparison | undefined {
+  if (condition.kind !== 'call') return undefined;
+  const [first, ...rest] = condition.args;
+  if (first === undefined || rest.length === 0) return undefined;
+  if (condition.name === 'in') return compared(first, 'in', rest, origins);
+  const swapped = SWAPPED[condition.name];
+  if (swapped === undefined || rest.length !== 1) return undefined;
+  return compared(first, condition.name, rest, origins) ?? compared(rest[0] as Expression, swapped, [first], origins);
+}
+
+function compared(
+  column: Expression,
+  operator: string,
+  values: readonly Expression[],
+  origins: ColumnOrigins,
+): Comparison | undefined {
+  const origin = originOf(column, origins);
+  return origin === undefined || !values.every((value) => isFixed(value, origins))
+    ? undefined
+    : { origin, operator, values };
+}
+
+/** Returns whether the value is constant during the scan. Outer columns count as constants. */
+function isFixed(value: Expression, origins: ColumnOrigins): boolean {
+  if (value.kind === 'column') return !origins.has(value.index);
+  if (value.kind !== 'call') return true;
+  return isExecutionConstant(value) || value.args.every((arg) => isFixed(arg, origins));
+}
+
+/** Returns the table column behind an expression, looking through implicit casts of integers, ENUMs and TIMESTAMPs. */
+export function originOf(expression: Expression, origins: ColumnOrigins): ColumnOrigin | undefined {
+  if (expression.kind === 'column') return origins.get(expression.index);
+  if (expression.kind !== 'call' || (expression.name !== 'cast' && expression.name !== 'to decimal')) return undefined;
+  const [inner] = expression.args;
+  const isKept =
+    inner?.type.class === 'int' || inner?.type.class === 'enum' || localTimeOperand(expression) !== undefined;
+  return inner?.kind === 'column' && isKept ? origins.get(inner.index) : undefined;
+}
+
+export function shareOf(condition: Expression, origins: ColumnOrigins): number {
+  if (spatialRelation(condition) !== undefined) return SPATIAL_SHARE;
+  if (condition.kind !== 'call') return OTHER;
+  const { args } = condition;
+  switch (condition.name) {
+    case 'and':
+      return selectivityOfAll(args, origins);
+    case 'or':
+      return 1 - args.reduce((none, arg) => none * (1 - shareOf(arg, origins)), 1);
+    case 'not':
+      return args[0] === undefined ? OTHER : shareOfNot(args[0], origins);
+    case 'is null':
+    case 'is unknown':
+      return shareOfNull(args[0], origins);
+    case 'is not null':
+      return 1 - shareOfNull(args[0], origins);
+    case '<>':
+      return Math.max(0, notNull(args, origins) - shareOf({ ...condition, name: '=' }, origins));
+    case '<=>':
+    case '=':
+    case 'in':
+    case '<':
+    case '<=':
+    case '>':
+    case '>=':
+      return shareOfComparison(condition, origins);
+    case 'between':
+      return shareOfBetween(condition, origins);
+    case 'like':
+      return shareOfLike(condition, origins);
+    default:
+      return OTHER;
+  }
+}
+
+/** A row for which the condition is NULL passes neither it nor its negation. */
+function shareOfNot(condition: Expression, origins: ColumnOrigins): number {
+  const passing = shareOf(condition, origins);
+  if (condition.kind !== 'call' || condition.name === 'is null') return 1 - passing;
+  return Math.max(0, notNull(condition.args, origins) - passing);
+}
+
+function notNull(args: readonly Expression[], origins: ColumnOrigins): number {
+  return args.reduce((share, arg) => (arg.kind === 'column' ? share * (1 - shareOfNull(arg, origins)) : share), 1);
+}
+
+function shareOfNull(column: Expression | undefined, origins: ColumnOrigins): number {
+  const origin = column === undefined ? undefined : originOf(column, origins);
+  if (origin === undefined) return EQUALITY;
+  const { figures } = origin.source;
+  return figures.rows === 0 ? 0 : figures.column(origin.offset).nullRows / figures.rows;
+}
+
+function shareOfComparison(condition: CallExpression, origins: ColumnOrigins): number {
+  const name = condition.name === '<=>' ? '=' : condition.name;
+  const comparison = comparisonOf({ ...condition, name }, origins);
+  if (comparison === undefined) return isRange(name) ? RANGE : shareOfEqualColumns(condition.args, origins);
+  const { origin, operator, values } = comparison;
+  const { figures } = origin.source;
+  if (figures.rows === 0) return 0;
+  const column = figures.column(origin.offset);
+  if (!isRange(operator)) return column.rowsIn(values) / figures.rows;
+  const bound = { value: values[0] as Expression, open: operator.length === 1 };
+  const rows = operator[0] === '>' ? column.rowsBetween(bound, undefined) : column.rowsBetween(undefined, bound);
+  return rows / figures.rows;
+}
+
+/** Assumes that every value of the side with fewer distinct values also occurs on the other side. */
+function shareOfEqualColumns(sides: readonly Expression[], origins: ColumnOrigins): number {
+  let most = 0;
+  for (const side of sides) {
+    const origin = originOf(side, origins);
+    if (origin?.source.figures.isCollected !== true) continue;
+    most = Math.max(most, origin.source.figures.column(origin.offset).distinct);
+  }
+  return most === 0 ? EQUALITY : 1 / most;
+}
+
+function shareOfBetween({ args }: CallExpression, origins: ColumnOrigins): number {
+  const [value, low, high] = args;
+  const origin = value === undefined ? undefined : originOf(value, origins);
+  if (origin === undefined || low === undefined || high === undefined) return RANGE * RANGE;
+  if (!isFixed(low, origins) || !isFixed(high, origins)) return RANGE * RANGE;
+  const { figures } = origin.source;
+  const bounds = [low, high].map((bound) => ({ value: bound, open: false }));
+  return figures.rows === 0 ? 0 : figures.column(origin.offset).rowsBetween(bounds[0], bounds[1]) / figures.rows;
+}
+
+function shareOfLike({ args }: CallExpression, origins: ColumnOrigins): number {
+  const [text, pattern] = args;
+  const origin = text === undefined ? undefined : originOf(text, origins);
+  if (origin === undefined || pattern === undefined) return LIKE;
+  const { figures } = origin.source;
+  return figures.rows === 0 ? 0 : figures.column(origin.offset).rowsLike(pattern) / figures.rows;
+}

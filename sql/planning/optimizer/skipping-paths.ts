@@ -1,0 +1,97 @@
+/**
+ * Access paths that seek from group to group in a key whose leading parts have few values. A skip scan reads the ranges
+ * of the following parts within each group. A loose index scan reads only the first or last matching row of each.
+ */
+
+import type { IndexInfo, TableInfo } from '../../../engine/index.ts';
+import { isRestricted, listedParts } from '../plan/key-ranges.ts';
+import type { DataSource, NeededGroups } from '../plan/logical-plan.ts';
+import { type Extremes, findsRecords } from '../plan/physical-plan.ts';
+import {
+  type AccessPath,
+  type Conjunct,
+  hasUnsignedSuffix,
+  type KeyPart,
+  keyParts,
+  rangeParts,
+  rangesOver,
+} from './access-path.ts';
+import { estimateRows } from './cardinality.ts';
+import { SEEK_COST, SKIPPING_READ, scannedRowCost } from './cost-units.ts';
+import { rowsInRanges } from './key-cardinality.ts';
+
+/** Returns the variants of a range path that skip. A statement that locks rows has none, because it locks ranges. */
+export function skippingPaths(
+  source: DataSource,
+  path: AccessPath,
+  conjuncts: readonly Conjunct[],
+): readonly AccessPath[] {
+  const { lock, figures, table, groups } = source;
+  if (lock !== undefined || !figures.isCollected || path.cost <= 2 * SKIPPING_READ) return [];
+  if (findsRecords(path) || path.listedKeys !== undefined || (path.index === undefined && !table.isCommonHandle))
+    return [];
+  const parts = keyParts(table, path.index);
+  const found: AccessPath[] = [];
+  const grouped = groups && groupedParts(rangeParts(table, path.index), groups);
+  if (grouped !== undefined && grouped <= skippingParts(table, path.index).length) {
+    const { min = false, max = false } = groups?.extremes ?? {};
+    found.push(skippingPath(source, path, conjuncts, grouped, { min, max }));
+  }
+  for (let skipped = path.ranges.points.length + 1; skipped < parts.length && conjuncts.length > 0; skipped++) {
+    if (!isRestricted(rangesOver(parts.slice(skipped), conjuncts).ranges)) continue;
+    found.push(skippingPath(source, path, conjuncts, skipped, undefined));
+    break;
+  }
+  return found;
+}
+
+/** Returns the parts of a key that are stored in the order of their values. */
+export function skippingParts(table: TableInfo, index: IndexInfo | undefined): readonly KeyPart[] {
+  return hasUnsignedSuffix(table, index) ? keyParts(table, index) : rangeParts(table, index);
+}
+
+/** Returns the number of leading parts that contain all group columns and are followed by that of the extremes. */
+function groupedParts(parts: readonly KeyPart[], { offsets, extremes }: NeededGroups): number | undefined {
+  const positionOf = (offset: number): number => parts.findIndex((part) => part.offset === offset && !part.prefix);
+  const positions = offsets.map(positionOf);
+  const count = extremes === undefined ? Math.max(-1, ...positions) + 1 : positionOf(extremes.offset);
+  if (count < 1 || positions.some((position) => position < 0 || position >= count)) return undefined;
+  // MIN and MAX compare ENUM and SET values as strings, not in index order.
+  const kind = extremes && parts[count]?.type.class;
+  return kind === 'enum' || kind === 'set' ? undefined : count;
+}
+
+function skippingPath(
+  source: DataSource,
+  path: AccessPath,
+  conjuncts: readonly Conjunct[],
+  skipped: number,
+  loose: Extremes | undefined,
+): AccessPath {
+  const { figures } = source;
+  const parts = skippingParts(source.table, path.index);
+  const offsets = parts.map(({ offset }) => offset);
+  const { ranges, seeks } = rangesOver(parts.slice(skipped), conjuncts);
+  const { ranges: outer, seeks: outerRanges } = rangesOver(parts.slice(0, skipped), conjuncts);
+  const share = rowsInRanges(source, offsets, outer) / figures.rows;
+  const listed =
+    ((1 << outer.points.length) - 1) | (outer.condition === undefined ? 0 : listedParts(outer.condition, true));
+  const mostGroups = listed === (1 << skipped) - 1 ? outerRanges : Number.POSITIVE_INFINITY;
+  const estimatedGroups = Math.max(1, Math.min(mostGroups, figures.distinct(offsets.slice(0, skipped)) * share));
+  const inRanges = share * rowsInRanges(source, offsets.slice(skipped), ranges);
+  const reads = loose?.min === true ? 2 : 1;
+  const perMatch = Math.max(1, inRanges / estimateRows(source));
+  const estimatedRows = Math.max(
+    1,
+    loose === undefined ? inRanges : Math.min(inRanges, estimatedGroups * reads * perMatch),
+  );
+  const seeking = estimatedGroups * ((1 + reads) * SKIPPING_READ + seeks * SEEK_COST);
+  return {
+    ...path,
+    ranges: outer,
+    skipping: { parts: skipped, ranges, loose, estimatedGroups },
+    residual: source.conditions,
+    estimatedRows,
+    cost: seeking + estimatedRows * scannedRowCost(path.index, path.covering),
+  };
+}

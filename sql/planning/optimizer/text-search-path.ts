@@ -1,0 +1,50 @@
+/** The access path of a full-text search, which finds every row whose relevance is not zero. */
+
+import { type Expression, MATCH } from '../../../engine/index.ts';
+import { isExecutionConstant, rewrite, sameExpression } from '../plan/expressions.ts';
+import type { DataSource } from '../plan/logical-plan.ts';
+import type { AccessPath, TextSearchAccess } from './access-path.ts';
+import { LOOKUP_COST } from './cost-units.ts';
+
+const MATCHING_SHARE = 0.05;
+
+/** Returns the path if a condition rejects the rows without relevance, such as MATCH itself or `MATCH > 0`. */
+export function searchPath(source: DataSource): AccessPath | undefined {
+  for (const condition of source.conditions) {
+    const search = searchFor(condition);
+    if (search === undefined || (search.readsAllIf !== undefined && !source.figures.isFalse(search.readsAllIf)))
+      continue;
+    const estimatedRows = Math.max(1, source.estimatedRows * MATCHING_SHARE);
+    return {
+      index: undefined,
+      ranges: { points: [], low: undefined, high: undefined },
+      search,
+      isPoint: false,
+      covering: false,
+      residual: source.conditions,
+      estimatedRows,
+      cost: estimatedRows * (1 + LOOKUP_COST),
+    };
+  }
+  return undefined;
+}
+
+function searchFor(condition: Expression): TextSearchAccess | undefined {
+  const match = findMatch(condition);
+  const statistics = match?.kind === 'call' ? match.args[0] : undefined;
+  if (match === undefined || statistics?.kind !== 'parameter') return undefined;
+  if (match === condition) return { number: statistics.index, match, readsAllIf: undefined };
+  const zero: Expression = { kind: 'constant', value: 0, type: match.type };
+  const readsAllIf = rewrite(condition, (node) => (sameExpression(node, match) ? zero : undefined));
+  return isExecutionConstant(readsAllIf) ? { number: statistics.index, match, readsAllIf } : undefined;
+}
+
+function findMatch(expression: Expression): Expression | undefined {
+  if (expression.kind !== 'call') return undefined;
+  if (expression.name === MATCH) return expression;
+  for (const arg of expression.args) {
+    const match = findMatch(arg);
+    if (match !== undefined) return match;
+  }
+  return undefined;
+}

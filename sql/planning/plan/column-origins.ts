@@ -1,0 +1,68 @@
+/** Traces plan columns back to the table columns that they come from, for looking up statistics. */
+
+import type { Expression } from '../../../engine/index.ts';
+import { childrenOf, type DataSource, type LogicalPlan, type PlanColumn } from './logical-plan.ts';
+
+export interface ColumnOrigin {
+  readonly source: DataSource;
+  readonly offset: number;
+}
+
+/** By uid. */
+export type ColumnOrigins = ReadonlyMap<number, ColumnOrigin>;
+
+const known = new WeakMap<LogicalPlan, ColumnOrigins>();
+
+/** Returns the origins of the columns of `plan` and of its inputs. Plans are immutable, so the result is cached. */
+export function columnOrigins(plan: LogicalPlan): ColumnOrigins {
+  let origins = known.get(plan);
+  if (origins === undefined) {
+    origins = findOrigins(plan);
+    known.set(plan, origins);
+  }
+  return origins;
+}
+
+function findOrigins(plan: LogicalPlan): ColumnOrigins {
+  if (plan.kind === 'data-source') {
+    return new Map(
+      plan.columns.map(({ uid }, i) => [uid, { source: plan, offset: plan.offsets[i] as number }] as const),
+    );
+  }
+  if (plan.kind === 'cte-reference') {
+    const query = plan.definition.estimated ?? plan.definition.plan;
+    return query === undefined ? new Map() : byPosition(plan.columns, [query]);
+  }
+  if (plan.kind === 'set-operation') return byPosition(plan.columns, plan.children);
+  const [first, ...others] = childrenOf(plan).map(columnOrigins);
+  const renamed = plan.kind === 'projection' || plan.kind === 'aggregation' ? renamedColumns(plan) : [];
+  if (first === undefined || (others.length === 0 && renamed.length === 0)) return first ?? new Map();
+  const origins = new Map(first);
+  for (const other of others) for (const [uid, origin] of other) origins.set(uid, origin);
+  for (const [uid, expression] of renamed) {
+    const origin = expression.kind === 'column' ? origins.get(expression.index) : undefined;
+    if (origin !== undefined) origins.set(uid, origin);
+  }
+  return origins;
+}
+
+/** Gives each column the origin that it has in `inputs`. Among several tables, the largest stands for all. */
+function byPosition(columns: readonly PlanColumn[], inputs: readonly LogicalPlan[]): ColumnOrigins {
+  const origins = new Map<number, ColumnOrigin>();
+  for (const input of inputs) {
+    const below = columnOrigins(input);
+    columns.forEach(({ uid }, i) => {
+      const origin = below.get(input.columns[i]?.uid ?? -1);
+      const rows = origins.get(uid)?.source.figures.rows ?? -1;
+      if (origin !== undefined && origin.source.figures.rows > rows) origins.set(uid, origin);
+    });
+  }
+  return origins;
+}
+
+function renamedColumns(
+  plan: Extract<LogicalPlan, { kind: 'projection' | 'aggregation' }>,
+): readonly (readonly [number, Expression])[] {
+  const expressions = plan.kind === 'projection' ? plan.expressions : plan.groupBy;
+  return expressions.map((expression, i) => [plan.columns[i]?.uid ?? -1, expression] as const);
+}

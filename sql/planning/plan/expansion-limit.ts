@@ -1,0 +1,72 @@
+/**
+ * Limits how much a statement can expand during binding. BETWEEN, NULLIF and similar forms repeat an operand, and a
+ * view or CTE may reference another one twice. Twenty such levels give a million nodes for every pass over the plan,
+ * and those passes do not yield the event loop.
+ */
+
+import type { Expression } from '../../../engine/index.ts';
+import { nestingTooDeep } from '../../../parser/index.ts';
+import { childrenOf, type LogicalPlan } from './logical-plan.ts';
+
+/** An expression may have this many nodes, plus `NODES_PER_WRITTEN` for each node in the SQL text. */
+const MAX_NODES = 1 << 17;
+const NODES_PER_WRITTEN = 64;
+/** The maximum number of queries added by repeated references to views and CTEs. */
+const MAX_REPEATED_QUERIES = 1 << 15;
+/** A view counts as several queries, because it is parsed and bound at each reference. */
+const QUERIES_PER_VIEW = 8;
+/** Smaller expressions are cheaper to count again than to cache. */
+const REMEMBERED_NODES = 32;
+
+const counted = new WeakMap<Expression, number>();
+
+/** Counts nodes. A shared subexpression counts once per use. */
+export function nodeCount(expression: Expression): number {
+  if (expression.kind !== 'call') return 1;
+  let count = counted.get(expression);
+  if (count !== undefined) return count;
+  count = 1;
+  for (const arg of expression.args) count += nodeCount(arg);
+  if (count >= REMEMBERED_NODES) counted.set(expression, count);
+  return count;
+}
+
+/** Tracks the expansion of one statement. Its methods throw 1436 if it grows too large. */
+export class Expansion {
+  #written = 0;
+  #namedQueries = 0;
+  #repeatedQueries = 0;
+
+  get namedQueries(): number {
+    return this.#namedQueries;
+  }
+
+  /** Accounts for one AST node that was bound to `bound`, and returns `bound`. */
+  expression(bound: Expression): Expression {
+    if (nodeCount(bound) > MAX_NODES + NODES_PER_WRITTEN * ++this.#written) throw nestingTooDeep();
+    return bound;
+  }
+
+  /** Accounts for a name that expands to `queries` queries. */
+  name(queries: number, { isRepeated }: { readonly isRepeated: boolean }): void {
+    this.#namedQueries += queries;
+    if (isRepeated) this.#repeatedQueries += queries;
+    if (this.#repeatedQueries > MAX_REPEATED_QUERIES) throw nestingTooDeep();
+  }
+
+  view(): void {
+    this.name(QUERIES_PER_VIEW, { isRepeated: true });
+  }
+}
+
+/** Each correlated subquery of a block adds a level. The optimizer's rules recurse, and overflow the stack near 1,700. */
+const MAX_PLAN_HEIGHT = 1_536;
+
+/** Throws 1436 for a plan that is too high for recursive passes. The check itself does not recurse. */
+export function checkPlanHeight(plan: LogicalPlan): void {
+  let level: readonly LogicalPlan[] = [plan];
+  for (let height = 1; level.length > 0; height++) {
+    if (height > MAX_PLAN_HEIGHT) throw nestingTooDeep();
+    level = level.flatMap(childrenOf);
+  }
+}

@@ -1,0 +1,158 @@
+/** Walking, comparing and rewriting bound expressions. All functions are pure and share unchanged subtrees. */
+
+import {
+  type CallExpression,
+  type ColumnExpression,
+  type ConstantExpression,
+  callsFunction,
+  type Expression,
+  fieldTypes,
+  functionTraits,
+  operandsOf,
+} from '../../../engine/index.ts';
+import { isSameValue } from '../../schema/table/stored-row.ts';
+import type { PlanColumn } from './logical-plan.ts';
+
+export function columnOf(column: PlanColumn): ColumnExpression {
+  return { kind: 'column', index: column.uid, type: column.type, name: column.name };
+}
+
+/** Calls `visit` for every column below and including `expression`. */
+export function forEachColumn(expression: Expression, visit: (column: ColumnExpression) => void): void {
+  if (expression.kind === 'column') visit(expression);
+  else if (expression.kind === 'call') for (const arg of expression.args) forEachColumn(arg, visit);
+}
+
+export function columnUids(expression: Expression, into = new Set<number>()): Set<number> {
+  forEachColumn(expression, (column) => into.add(column.index));
+  return into;
+}
+
+export function uidsOf(columns: readonly PlanColumn[]): Set<number> {
+  const uids = new Set<number>();
+  for (const column of columns) uids.add(column.uid);
+  return uids;
+}
+
+/** True when every column of the expression is in `uids`. */
+export function coveredBy(expression: Expression, uids: ReadonlySet<number>): boolean {
+  if (expression.kind === 'column') return uids.has(expression.index);
+  return expression.kind !== 'call' || expression.args.every((arg) => coveredBy(arg, uids));
+}
+
+export function touches(expression: Expression, uids: ReadonlySet<number>): boolean {
+  if (expression.kind === 'column') return uids.has(expression.index);
+  return expression.kind === 'call' && expression.args.some((arg) => touches(arg, uids));
+}
+
+/**
+ * Rewrites an expression top-down. `replace` returns a new node, or undefined to keep the node and visit its arguments.
+ */
+export function rewrite(expression: Expression, replace: (node: Expression) => Expression | undefined): Expression {
+  const replaced = replace(expression);
+  if (replaced !== undefined) return replaced;
+  if (expression.kind !== 'call') return expression;
+  let changed = false;
+  const args = expression.args.map((arg) => {
+    const next = rewrite(arg, replace);
+    if (next !== arg) changed = true;
+    return next;
+  });
+  return changed ? { ...expression, args } : expression;
+}
+
+export function substituteColumns(expression: Expression, byUid: ReadonlyMap<number, Expression>): Expression {
+  return rewrite(expression, (node) => (node.kind === 'column' ? byUid.get(node.index) : undefined));
+}
+
+/** Returns whether two expressions have the same structure. `expression-index.ts` has the matching hash function. */
+export function sameExpression(left: Expression, right: Expression): boolean {
+  if (left === right) return true;
+  switch (left.kind) {
+    case 'column':
+      return right.kind === 'column' && left.index === right.index;
+    case 'parameter':
+      return right.kind === 'parameter' && left.index === right.index;
+    case 'constant':
+      return right.kind === 'constant' && sameConstant(left, right);
+    case 'call':
+      return right.kind === 'call' && sameCall(left, right);
+  }
+}
+
+function sameConstant(left: ConstantExpression, right: ConstantExpression): boolean {
+  return (
+    left.type.name === right.type.name &&
+    left.type.collation === right.type.collation &&
+    left.type.scale === right.type.scale &&
+    left.isHexLiteral === right.isHexLiteral &&
+    left.isBitLiteral === right.isBitLiteral &&
+    left.isBooleanLiteral === right.isBooleanLiteral &&
+    isSameValue(left.value, right.value)
+  );
+}
+
+/** The functions whose type is an argument of the call. */
+const CASTS: ReadonlySet<string> = new Set(['cast', 'cast as', 'cast to length']);
+
+function sameTarget({ type: left }: CallExpression, { type: right }: CallExpression): boolean {
+  return (
+    left.length === right.length &&
+    left.scale === right.scale &&
+    left.unsigned === right.unsigned &&
+    left.collation === right.collation
+  );
+}
+
+function sameCall(left: CallExpression, right: CallExpression): boolean {
+  return (
+    left.name === right.name &&
+    left.type.name === right.type.name &&
+    (!CASTS.has(left.name) || sameTarget(left, right)) &&
+    left.args.length === right.args.length &&
+    left.args.every((arg, i) => sameExpression(arg, right.args[i] as Expression))
+  );
+}
+
+/** The operands of nested ANDs, in order. */
+export function conjuncts(expression: Expression): Expression[] {
+  return operandsOf('and', expression);
+}
+
+/** Joins conditions with AND or OR. The tree is balanced, so that its depth stays small for long lists. */
+export function connected(name: 'and' | 'or', conditions: readonly Expression[]): Expression {
+  if (conditions.length === 1) return conditions[0] as Expression;
+  const middle = conditions.length >> 1;
+  const args = [connected(name, conditions.slice(0, middle)), connected(name, conditions.slice(middle))];
+  return { kind: 'call', name, args, type: { ...fieldTypes.boolean(), nullable: true } };
+}
+
+export function isNull(value: Expression): Expression {
+  return { kind: 'call', name: 'is null', args: [value], type: fieldTypes.boolean() };
+}
+
+export function isNotNull(value: Expression): Expression {
+  return { kind: 'call', name: 'not', args: [isNull(value)], type: fieldTypes.boolean() };
+}
+
+/** A volatile expression is never moved, merged or folded. */
+export function isVolatile(expression: Expression): boolean {
+  return callsFunction(expression, ({ volatility }) => volatility === 'volatile');
+}
+
+export function callsWithSideEffects(expression: Expression): boolean {
+  return callsFunction(expression, (traits) => traits.hasSideEffects);
+}
+
+/** No columns and nothing volatile: one value per execution (free columns count as columns). */
+export function isExecutionConstant(expression: Expression): boolean {
+  if (expression.kind === 'column') return false;
+  if (expression.kind !== 'call') return true;
+  return functionTraits(expression.name).volatility !== 'volatile' && expression.args.every(isExecutionConstant);
+}
+
+/** Returns whether the expression reads the result of a subquery whose error is raised only if the value is needed. */
+export function readsFallibleParameter(expression: Expression): boolean {
+  if (expression.kind === 'parameter') return expression.mayFail === true;
+  return expression.kind === 'call' && expression.args.some(readsFallibleParameter);
+}

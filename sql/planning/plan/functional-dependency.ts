@@ -1,0 +1,276 @@
+/**
+ * Functional dependency analysis. It finds the columns that have one value per group, as the closure of the grouping
+ * columns under unique keys and the equalities that every row satisfies.
+ */
+
+import type { Expression, TableInfo } from '../../../engine/index.ts';
+import { isExecutionConstant, substituteColumns, touches } from './expressions.ts';
+import { type CteReference, childrenOf, type DataSource, type Join, type LogicalPlan } from './logical-plan.ts';
+import { rejectsNull } from './null-rejection.ts';
+
+/** An upper bound on the number of uids in a statement. */
+const MAX_UIDS = 2 ** 24;
+
+interface Dependency {
+  readonly determinants: readonly number[];
+  readonly determined: readonly number[];
+}
+
+export function determinedColumns(plan: LogicalPlan, groupBy: readonly Expression[]): Set<number> {
+  const dependencies: Dependency[] = [];
+  collect(plan, dependencies);
+  return closure(dependencies, groupBy);
+}
+
+/** Returns the positions of the group expressions that are functionally dependent on the others. */
+export function determinedKeys(plan: LogicalPlan, groupBy: readonly Expression[]): readonly number[] {
+  const dependencies: Dependency[] = [];
+  collectKeys(plan, dependencies);
+  const determined: number[] = [];
+  // Strings cost more to compare than numbers, so they are eliminated first.
+  const order = groupBy.map((_, i) => i).sort((a, b) => weightOf(groupBy[b]!) - weightOf(groupBy[a]!));
+  for (const at of order) {
+    const expression = groupBy[at]!;
+    const others = groupBy.filter((_, i) => i !== at && !determined.includes(i));
+    if (expression.kind === 'column' && closure(dependencies, others).has(expression.index)) determined.push(at);
+  }
+  return determined.sort((a, b) => a - b);
+}
+
+/** Returns a function that finds the columns with one value among rows that agree on the given expressions. */
+export function dependentColumns(plan: LogicalPlan): (expressions: readonly Expression[]) => ReadonlySet<number> {
+  const dependencies: Dependency[] = [];
+  collectKeys(plan, dependencies);
+  return (expressions) => closure(dependencies, expressions);
+}
+
+function weightOf({ type }: Expression): number {
+  return type.class === 'string' ? type.length : 0;
+}
+
+/** Collects only the dependencies that also hold for the NULL-extended rows of outer joins. */
+function collectKeys(plan: LogicalPlan, into: Dependency[]): void {
+  if (plan.kind === 'data-source') into.push(...keyDependencies(plan));
+  if (plan.kind === 'join' && plan.type === 'inner') {
+    const equalities: Dependency[] = [];
+    for (const condition of plan.conditions) equality(condition, equalities);
+    // A column that equals a constant may also be NULL above an outer join.
+    into.push(...equalities.filter(({ determinants }) => determinants.length > 0));
+  }
+  if (plan.kind === 'join' && plan.type === 'left') {
+    into.push(...ofUniqueMatch(plan).filter(({ determinants }) => determinants.length > 0));
+  }
+  if (plan.kind === 'projection') {
+    plan.expressions.forEach((expression, i) => {
+      const output = plan.columns[i];
+      if (expression.kind !== 'column' || output === undefined) return;
+      into.push({ determinants: [expression.index], determined: [output.uid] });
+      into.push({ determinants: [output.uid], determined: [expression.index] });
+    });
+  }
+  if (plan.kind === 'set-operation' || plan.kind === 'cte-reference' || plan.kind === 'recursive-cte') return;
+  for (const child of childrenOf(plan)) collectKeys(child, into);
+}
+
+/** If an outer join finds at most one row by equalities of columns, those columns determine the row or its absence. */
+function ofUniqueMatch({ right, conditions }: Join): readonly Dependency[] {
+  const isPlain = (condition: Expression): boolean =>
+    condition.kind === 'call' && condition.name === '=' && condition.args.every(({ kind }) => kind === 'column');
+  if (!conditions.every(isPlain) || !hasOneRowPerKey(right, conditions)) return [];
+  const determined = right.columns.map(({ uid }) => uid);
+  const used: number[] = [];
+  for (const condition of conditions) collectUids(condition, used);
+  return [{ determinants: used.filter((uid) => !determined.includes(uid)), determined }];
+}
+
+function closure(dependencies: readonly Dependency[], groupBy: readonly Expression[]): Set<number> {
+  const known = new Set<number>();
+  for (const expression of groupBy) if (expression.kind === 'column') known.add(expression.index);
+  for (let grown = true; grown; ) {
+    grown = false;
+    for (const { determinants, determined } of dependencies) {
+      if (!determinants.every((uid) => known.has(uid))) continue;
+      for (const uid of determined) {
+        if (known.has(uid)) continue;
+        known.add(uid);
+        grown = true;
+      }
+    }
+  }
+  return known;
+}
+
+/** `filters` are the conditions above `plan` that its rows must satisfy to reach the result. */
+function collect(plan: LogicalPlan, into: Dependency[], filters: readonly Expression[] = []): void {
+  switch (plan.kind) {
+    case 'data-source':
+      into.push(...keyDependencies(plan, filters));
+      break;
+    case 'selection':
+      for (const condition of plan.conditions) equality(condition, into);
+      break;
+    case 'join':
+      for (const condition of plan.conditions) equality(condition, into);
+      break;
+    case 'projection': {
+      plan.expressions.forEach((expression, i) => {
+        const output = plan.columns[i];
+        if (output === undefined) return;
+        const determinants: number[] = [];
+        collectUids(expression, determinants);
+        into.push({ determinants, determined: [output.uid] });
+        if (expression.kind === 'column') into.push({ determinants: [output.uid], determined: [expression.index] });
+      });
+      break;
+    }
+    case 'aggregation': {
+      const groups = plan.columns.slice(0, plan.groupBy.length).map((column) => column.uid);
+      into.push({ determinants: groups, determined: plan.columns.map((column) => column.uid) });
+      break;
+    }
+    case 'cte-reference':
+      into.push(...dependenciesOf(plan));
+      break;
+    case 'apply': {
+      const left = plan.left.columns.map((column) => column.uid);
+      if (plan.mode.kind !== 'join') {
+        into.push({ determinants: left, determined: plan.columns.map((column) => column.uid) });
+      }
+      break;
+    }
+    default:
+      break;
+  }
+  for (const child of childrenOf(plan)) collect(child, into, filtersOn(child, plan, filters));
+}
+
+function filtersOn(child: LogicalPlan, parent: LogicalPlan, above: readonly Expression[]): readonly Expression[] {
+  switch (parent.kind) {
+    case 'selection':
+      return [...above, ...parent.conditions];
+    case 'join':
+      return parent.type === 'inner' || child === parent.right ? [...above, ...parent.conditions] : above;
+    case 'projection': {
+      const renamed = new Map<number, Expression>();
+      parent.expressions.forEach((expression, i) => {
+        if (expression.kind === 'column') renamed.set(parent.columns[i]?.uid ?? -1, expression);
+      });
+      return above.map((condition) => substituteColumns(condition, renamed));
+    }
+    default:
+      return above;
+  }
+}
+
+/** Returns the dependencies of a CTE, renamed to the columns of this reference. */
+function dependenciesOf({ definition, columns }: CteReference): Dependency[] {
+  if (definition.plan === undefined) return [];
+  const inner: Dependency[] = [];
+  collect(definition.plan, inner);
+  const names = new Map(definition.plan.columns.map(({ uid }, i) => [uid, columns[i]?.uid ?? -1]));
+  const first = columns[0]?.uid ?? 0;
+  // Internal columns get negative uids, which no plan uses. The first column's uid makes them unique per reference.
+  const own = (uid: number): number => names.get(uid) ?? -(first * MAX_UIDS + uid) - 2;
+  return inner.map(({ determinants, determined }) => ({
+    determinants: determinants.map(own),
+    determined: determined.map(own),
+  }));
+}
+
+function collectUids(expression: Expression, into: number[]): void {
+  if (expression.kind === 'column') into.push(expression.index);
+  else if (expression.kind === 'call') for (const arg of expression.args) collectUids(arg, into);
+}
+
+function keyDependencies(source: DataSource, filters: readonly Expression[] = []): Dependency[] {
+  const byOffset = new Map(source.offsets.map((offset, i) => [offset, source.columns[i]?.uid as number]));
+  const all = source.columns.map((column) => column.uid);
+  const isNullRejected = (offset: number): boolean =>
+    filters.some((condition) => rejectsNull(condition, new Set([byOffset.get(offset) ?? -1])));
+  return uniqueKeys(source.table, isNullRejected).map((offsets) => ({
+    determinants: offsets.map((offset) => byOffset.get(offset) ?? -1),
+    determined: all,
+  }));
+}
+
+/** Returns the column offsets of the unique keys whose columns are NOT NULL or have their NULLs filtered out. */
+export function uniqueKeys(table: TableInfo, isNullRejected?: (offset: number) => boolean): number[][] {
+  return table.indexes
+    .filter((index) => index.unique && index.state === 'public')
+    .filter((index) => index.columns.every((part) => part.prefixLength < 0))
+    .map((index) => index.columns.map((part) => part.columnOffset))
+    .filter((offsets) =>
+      offsets.every((offset) => table.columns[offset]?.type.nullable === false || isNullRejected?.(offset) === true),
+    );
+}
+
+function equality(condition: Expression, into: Dependency[]): void {
+  if (condition.kind !== 'call' || condition.name !== '=') return;
+  const [left, right] = condition.args;
+  if (left === undefined || right === undefined) return;
+  if (left.kind === 'column' && right.kind === 'column') {
+    into.push({ determinants: [left.index], determined: [right.index] });
+    into.push({ determinants: [right.index], determined: [left.index] });
+  } else if (left.kind === 'column' && isExecutionConstant(right)) {
+    into.push({ determinants: [], determined: [left.index] });
+  } else if (right.kind === 'column' && isExecutionConstant(left)) {
+    into.push({ determinants: [], determined: [right.index] });
+  }
+}
+
+/* ------------------------------------------------------------------ unique rows */
+
+/** Returns whether each row of the other side matches at most one row of `plan` under these join conditions. */
+export function hasOneRowPerKey(plan: LogicalPlan, conditions: readonly Expression[]): boolean {
+  const own = new Set(plan.columns.map(({ uid }) => uid));
+  const fixed = new Set<number>();
+  for (const condition of conditions) {
+    if (condition.kind !== 'call' || condition.name !== '=') continue;
+    const [left, right] = condition.args;
+    if (left === undefined || right === undefined || !isSameOrder(left, right)) continue;
+    for (const [side, other] of [
+      [left, right],
+      [right, left],
+    ] as const) {
+      if (side.kind === 'column' && own.has(side.index) && !touches(other, own)) fixed.add(side.index);
+    }
+  }
+  return isUnique(plan, fixed);
+}
+
+/** Returns whether the comparison uses the same notion of equality as keys and grouping do. */
+function isSameOrder({ type: left }: Expression, { type: right }: Expression): boolean {
+  return left.class === right.class && left.collation === right.collation;
+}
+
+function isUnique(plan: LogicalPlan, fixed: ReadonlySet<number>): boolean {
+  switch (plan.kind) {
+    case 'data-source': {
+      const offsets = new Set(plan.columns.flatMap(({ uid }, i) => (fixed.has(uid) ? [plan.offsets[i]] : [])));
+      return uniqueKeys(plan.table).some((key) => key.every((offset) => offsets.has(offset)));
+    }
+    case 'selection':
+    case 'sort':
+    case 'limit':
+      return isUnique(plan.child, fixed);
+    case 'distinct':
+      return plan.columns.every(({ uid }) => fixed.has(uid)) || isUnique(plan.child, fixed);
+    case 'projection': {
+      const below = plan.expressions.flatMap((expression, i) =>
+        expression.kind === 'column' && fixed.has(plan.columns[i]?.uid ?? -1) ? [expression.index] : [],
+      );
+      return isUnique(plan.child, new Set(below));
+    }
+    case 'aggregation':
+      return plan.groupBy.every((_, i) => fixed.has(plan.columns[i]?.uid ?? -1));
+    case 'cte-reference': {
+      const inner = plan.definition.plan;
+      const below = inner?.columns.filter((_, i) => fixed.has(plan.columns[i]?.uid ?? -1)) ?? [];
+      return inner !== undefined && isUnique(inner, new Set(below.map(({ uid }) => uid)));
+    }
+    case 'max-one-row':
+      return true;
+    default:
+      return false;
+  }
+}

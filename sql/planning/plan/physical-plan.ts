@@ -1,0 +1,500 @@
+/**
+ * Physical plans, which describe how a query is computed. Expressions refer to columns by their position in the child's
+ * output; for a join, the left columns come before the right ones. Columns of an outer query are parameters. A plan is
+ * immutable and shared by all executions.
+ */
+
+import type { TableId } from '../../../base/index.ts';
+import type { Expression, IndexInfo, JsonTablePart, TableInfo } from '../../../engine/index.ts';
+import type { DagLimit, DagRequest } from '../../../tikv-lite/index.ts';
+import type { VirtualTable } from '../../schema/catalog/virtual-schema.ts';
+import type {
+  AggregateCall,
+  CteDefinition,
+  FoundRowsOf,
+  Placement,
+  PlanColumn,
+  RowLock,
+  SortItem,
+  TextSearch,
+  WaitingFunction,
+  WindowCall,
+  WindowFrame,
+} from './logical-plan.ts';
+
+export type PhysicalPlan =
+  | PhysicalPointGet
+  | PhysicalScan
+  | PhysicalReader
+  | PhysicalVirtualScan
+  | PhysicalValues
+  | PhysicalJsonTable
+  | PhysicalStoredCall
+  | PhysicalTextSearch
+  | PhysicalFilter
+  | PhysicalProject
+  | PhysicalHashJoin
+  | PhysicalLoopJoin
+  | PhysicalIndexJoin
+  | PhysicalApply
+  | PhysicalAggregate
+  | PhysicalExpand
+  | PhysicalWindow
+  | PhysicalSort
+  | PhysicalTopN
+  | PhysicalLimit
+  | PhysicalDistinct
+  | PhysicalSetOperation
+  | PhysicalCteScan
+  | PhysicalRecursiveCte
+  | PhysicalMaxOneRow
+  | PhysicalExchange;
+
+interface PhysicalBase {
+  readonly columns: readonly PlanColumn[];
+  readonly estimatedRows: number;
+}
+
+export interface TableAccess {
+  readonly database: string;
+  readonly alias: string;
+  readonly table: TableInfo;
+  /** Table column offsets of the output; -1 is the hidden row id. */
+  readonly offsets: readonly number[];
+  readonly lock: RowLock | undefined;
+  /** Present for tables with partitions. */
+  readonly partitions?: PartitionAccess | undefined;
+  /** The estimated number of rows that pass the conditions, for EXPLAIN. */
+  readonly passingRows?: number | undefined;
+}
+
+/**
+ * The input of partition pruning, which runs at each execution. The key parts of the conditions are the partition
+ * columns.
+ */
+export interface PartitionAccess {
+  /** The positions in `partitionLeaves` that a PARTITION clause names, or undefined without one. */
+  readonly named: readonly number[] | undefined;
+  readonly condition: KeyCondition | undefined;
+  readonly subcondition: KeyCondition | undefined;
+}
+
+/** One bound of a key part, inclusive unless `open`. */
+export interface RangeBound {
+  readonly value: Expression;
+  readonly open: boolean;
+}
+
+/**
+ * The ranges of a key: a list of values for each leading part, then bounds on at most one more part. Anything more
+ * complex, such as an OR of ranges, is a `condition` on the parts after the points, and then there are no bounds.
+ */
+export interface KeyRanges {
+  readonly points: readonly KeyPoint[];
+  readonly low: RangeBound | undefined;
+  readonly high: RangeBound | undefined;
+  readonly condition?: KeyCondition | undefined;
+}
+
+export interface KeyPoint {
+  readonly values: readonly Expression[];
+  /** IS NULL and <=>: NULL is a value to look for. Elsewhere it matches nothing. */
+  readonly nullSafe: boolean;
+}
+
+/** A condition on the parts of a key. Each execution converts it to disjoint ranges, which may include extra rows. */
+export type KeyCondition =
+  | KeyPartCondition
+  | { readonly kind: 'and'; readonly conditions: readonly KeyCondition[] }
+  | { readonly kind: 'or'; readonly conditions: readonly KeyCondition[] };
+
+/** `part`: position in the key. */
+export type KeyPartCondition =
+  | ({ readonly kind: 'points'; readonly part: number } & KeyPoint)
+  /** Without any bound: IS NOT NULL. */
+  | {
+      readonly kind: 'bounds';
+      readonly part: number;
+      readonly low: RangeBound | undefined;
+      readonly high: RangeBound | undefined;
+    }
+  /** NOT IN, and <> with one value. */
+  | { readonly kind: 'others'; readonly part: number; readonly values: readonly Expression[] }
+  /** Matches all keys if one of the values is true, and otherwise none, as in `? IS NULL OR …`. */
+  | { readonly kind: 'switch'; readonly part: number; readonly values: readonly Expression[] }
+  /** A LIKE pattern, which gives a range if it has a literal prefix. */
+  | { readonly kind: 'like'; readonly part: number; readonly pattern: Expression; readonly mark: string };
+
+/** Reads at most one row, by all parts of a unique key. */
+export interface PhysicalPointGet extends PhysicalBase, TableAccess {
+  readonly kind: 'point-get';
+  /** Undefined: the integer primary key is the handle. */
+  readonly index: IndexInfo | undefined;
+  readonly key: readonly Expression[];
+  /** Over the output columns. */
+  readonly conditions: readonly Expression[];
+}
+
+/** A lookup in a multi-valued index, on the key part after those that `ranges` fixes. */
+export interface ArraySearch {
+  /** JSON: one element, or an array of them. */
+  readonly wanted: Expression;
+  /** Rows must have all of them, not just one. */
+  readonly needsAll: boolean;
+}
+
+/** A search in a spatial index for the rows that meet the bounding box of a geometry. */
+export interface WindowSearch {
+  readonly geometry: Expression;
+  /** If this is true, other rows may match too, and the whole table is read. */
+  readonly readsAllIf: Expression | undefined;
+}
+
+/** Ranges of an index, or of the table's rows. */
+export interface KeyAccess {
+  readonly index: IndexInfo | undefined;
+  readonly ranges: KeyRanges;
+  readonly array?: ArraySearch | undefined;
+  readonly window?: WindowSearch | undefined;
+}
+
+/** A skip scan or loose index scan, which seeks from one value of the leading key parts (a group) to the next. */
+export interface KeySkipping {
+  /** The number of leading key parts that form a group. */
+  readonly parts: number;
+  /** The ranges within each group, over the remaining parts. */
+  readonly ranges: KeyRanges;
+  /** Set for a loose index scan, which needs only one matching row of each group, or those with these extremes. */
+  readonly loose?: Extremes | undefined;
+  readonly estimatedGroups: number;
+}
+
+/** Which extreme values of a column are needed. */
+export interface Extremes {
+  readonly min: boolean;
+  readonly max: boolean;
+}
+
+/** Returns whether a scan or access path finds its ranges by reading an index, so that they are not known in advance. */
+export function findsRecords({
+  array,
+  window,
+  merged,
+  skipping,
+}: Pick<PhysicalScan, 'array' | 'window' | 'merged' | 'skipping'>): boolean {
+  return array !== undefined || window !== undefined || merged !== undefined || skipping !== undefined;
+}
+
+export interface PhysicalScan extends PhysicalBase, TableAccess {
+  readonly kind: 'scan';
+  /** Undefined for a table scan. */
+  readonly index: IndexInfo | undefined;
+  /** The index holds all output columns. */
+  readonly covering: boolean;
+  readonly ranges: KeyRanges;
+  readonly reverse: boolean;
+  readonly conditions: readonly Expression[];
+  /** The number of the index join or full-text search that supplies the ranges. */
+  readonly givenBy?: number | undefined;
+  /** For a full-text search, a constant condition that is true if rows that it does not find can match too. */
+  readonly readsAllIf?: Expression | undefined;
+  readonly array?: ArraySearch | undefined;
+  readonly window?: WindowSearch | undefined;
+  /** For an index merge, the accesses whose rows are united. */
+  readonly merged?: readonly KeyAccess[] | undefined;
+  readonly skipping?: KeySkipping | undefined;
+  /** The number of rows that a LIMIT is expected to take through the operators in between. It sizes the first batch. */
+  readonly expectedRows?: number | undefined;
+  /**
+   * Set if the rows of several partitions must be in one order. 'sequence' reads one partition after the other. With
+   * sort items, which are output columns, all partitions are read at once and merged.
+   */
+  readonly partitionOrder?: 'sequence' | readonly SortItem[] | undefined;
+  /** The plan relies on the key order instead of sorting. */
+  readonly providesOrder?: true;
+  /** Entries with equal index columns must come in the order of their BIGINT UNSIGNED handles. */
+  readonly ordersUnsignedHandles?: boolean | undefined;
+  /** Read from the columnar replica, in any order, if it is available. Otherwise the row store is used. */
+  readonly isColumnar?: boolean | undefined;
+}
+
+/** A scan whose first operators are pushed down to the stores. Batches arrive in scan order. */
+export interface PhysicalReader extends PhysicalBase {
+  readonly kind: 'reader';
+  /** The scan that the stores run. Its conditions are part of the DAG. */
+  readonly scan: PhysicalScan;
+  readonly dag: DagRequest;
+  /** Present for an index lookup. `dag` then runs on the table rows, with the handle as the last column. */
+  readonly lookup?: PhysicalLookup | undefined;
+  /** DAG parameters that only the gateway can compute. They are set before each execution. */
+  readonly computed: readonly { readonly slot: number; readonly expression: Expression }[];
+}
+
+/** The index half of a lookup reader, which the stores evaluate on index entries. The handle is the last column. */
+export interface PhysicalLookup {
+  /** Over the scan's columns, all of which the index holds. */
+  readonly conditions: readonly Expression[];
+  readonly limit: DagLimit | undefined;
+  readonly dag: DagRequest;
+}
+
+export interface PhysicalVirtualScan extends PhysicalBase {
+  readonly kind: 'virtual-scan';
+  readonly table: VirtualTable;
+  readonly alias: string;
+  readonly offsets: readonly number[];
+  /** The conditions of the filter above. The table may omit rows that fail them. */
+  readonly conditions?: readonly Expression[];
+}
+
+export interface PhysicalValues extends PhysicalBase {
+  readonly kind: 'values';
+  readonly rows: readonly (readonly Expression[])[];
+}
+
+export interface PhysicalJsonTable extends PhysicalBase {
+  readonly kind: 'json-table';
+  readonly alias: string;
+  readonly document: Expression;
+  readonly part: JsonTablePart;
+}
+
+export interface PhysicalStoredCall extends PhysicalBase {
+  readonly kind: 'stored-call';
+  readonly program: WaitingFunction;
+  readonly args: readonly Expression[];
+}
+
+export interface PhysicalTextSearch extends PhysicalBase, Omit<TextSearch, 'columns'> {}
+
+export interface PhysicalFilter extends PhysicalBase {
+  readonly kind: 'filter';
+  readonly child: PhysicalPlan;
+  readonly conditions: readonly Expression[];
+  /** The conditions do not depend on the row. They are tested once, and the child runs only if they hold. */
+  readonly isConstant?: boolean | undefined;
+}
+
+export interface PhysicalProject extends PhysicalBase {
+  readonly kind: 'project';
+  readonly child: PhysicalPlan;
+  readonly expressions: readonly Expression[];
+}
+
+export type PhysicalJoinType = 'inner' | 'left' | 'semi' | 'anti' | 'null-aware-anti';
+
+export interface PhysicalHashJoin extends PhysicalBase {
+  readonly kind: 'hash-join';
+  readonly type: PhysicalJoinType;
+  readonly left: PhysicalPlan;
+  /** Built into the hash table. */
+  readonly right: PhysicalPlan;
+  readonly leftKeys: readonly Expression[];
+  readonly rightKeys: readonly Expression[];
+  readonly nullSafe: readonly boolean[];
+  /** Over left and right columns. */
+  readonly conditions: readonly Expression[];
+}
+
+/** A nested-loop join over all pairs of rows. The right side is kept in memory. */
+export interface PhysicalLoopJoin extends PhysicalBase {
+  readonly kind: 'loop-join';
+  readonly type: PhysicalJoinType;
+  readonly left: PhysicalPlan;
+  readonly right: PhysicalPlan;
+  readonly conditions: readonly Expression[];
+}
+
+/**
+ * A hash join whose right side reads only the keys of the current batch of left rows. The scan in `right` whose
+ * `givenBy` equals `number` receives the ranges that `bindings` produce for each left row.
+ */
+export interface PhysicalIndexJoin extends PhysicalBase {
+  readonly kind: 'index-join';
+  readonly type: Exclude<PhysicalJoinType, 'null-aware-anti'>;
+  readonly number: number;
+  readonly left: PhysicalPlan;
+  readonly right: PhysicalPlan;
+  /** Left columns that the ranges refer to, and the parameter each is put into. */
+  readonly bindings: readonly { readonly column: number; readonly slot: number }[];
+  readonly leftKeys: readonly Expression[];
+  readonly rightKeys: readonly Expression[];
+  readonly nullSafe: readonly boolean[];
+  readonly conditions: readonly Expression[];
+  /** The plan above relies on the order of the left rows, and may stop early. */
+  readonly keepsOrder?: boolean;
+}
+
+export type PhysicalApplyMode =
+  | { readonly kind: 'scalar' }
+  | { readonly kind: 'exists' }
+  | { readonly kind: 'quantified'; readonly comparison: Expression }
+  /** A lateral join, or a row-by-row index join in which `right` looks up the left row's key. */
+  | { readonly kind: 'join'; readonly outer: boolean; readonly conditions: readonly Expression[] };
+
+export interface PhysicalApply extends PhysicalBase {
+  readonly kind: 'apply';
+  readonly mode: PhysicalApplyMode;
+  readonly left: PhysicalPlan;
+  readonly right: PhysicalPlan;
+  /** Left columns that `right` refers to, and the parameter each is put into. */
+  readonly bindings: readonly { readonly column: number; readonly slot: number }[];
+  /** Common table expressions whose rows depend on the left row. */
+  readonly correlatedCtes: readonly CteDefinition[];
+  /** `right` is computed for each left row, though it may refer to none of its columns. */
+  readonly isRepeated: boolean;
+  /** `right` is deterministic for given values of the left columns that it references. */
+  readonly isSteady: boolean;
+  /** Present if the subquery or call is evaluated where it stands in its expression. The guard reads the left row. */
+  readonly placement?: Placement | undefined;
+  /** For an uncorrelated IN, the two sides of its equalities, which serve as hash keys. */
+  readonly keys?: { readonly left: readonly Expression[]; readonly right: readonly Expression[] } | undefined;
+}
+
+export interface PhysicalAggregate extends PhysicalBase {
+  readonly kind: 'aggregate';
+  readonly child: PhysicalPlan;
+  readonly groupBy: readonly Expression[];
+  readonly aggregates: readonly AggregateCall[];
+  /** The rows of each group are adjacent, so stream aggregation is possible. */
+  readonly isOrdered?: boolean | undefined;
+  /** The positions in `groupBy` that are functionally dependent on the others. */
+  readonly determined?: readonly number[] | undefined;
+  /** Set if every aggregate is just the row count of this table. */
+  readonly countedTable?: TableId | undefined;
+}
+
+export interface PhysicalExpand extends PhysicalBase {
+  readonly kind: 'expand';
+  readonly child: PhysicalPlan;
+  readonly groups: readonly Expression[];
+  readonly sets: readonly (readonly number[])[];
+}
+
+export interface PhysicalWindow extends PhysicalBase {
+  readonly kind: 'window';
+  readonly child: PhysicalPlan;
+  readonly partitionBy: readonly Expression[];
+  readonly orderBy: readonly SortItem[];
+  readonly frame: WindowFrame | undefined;
+  readonly calls: readonly WindowCall[];
+}
+
+export interface PhysicalSort extends PhysicalBase {
+  readonly kind: 'sort';
+  readonly child: PhysicalPlan;
+  readonly items: readonly SortItem[];
+}
+
+export interface PhysicalTopN extends PhysicalBase {
+  readonly kind: 'top-n';
+  readonly child: PhysicalPlan;
+  readonly items: readonly SortItem[];
+  readonly count: Expression;
+  readonly offset: Expression | undefined;
+  readonly found: FoundRowsOf | undefined;
+}
+
+export interface PhysicalLimit extends PhysicalBase {
+  readonly kind: 'limit';
+  readonly child: PhysicalPlan;
+  readonly count: Expression;
+  readonly offset: Expression | undefined;
+  readonly found: FoundRowsOf | undefined;
+}
+
+export interface PhysicalDistinct extends PhysicalBase {
+  readonly kind: 'distinct';
+  readonly child: PhysicalPlan;
+}
+
+export interface PhysicalSetOperation extends PhysicalBase {
+  readonly kind: 'set-operation';
+  readonly operator: 'union' | 'intersect' | 'except';
+  readonly all: boolean;
+  readonly children: readonly PhysicalPlan[];
+}
+
+export interface PhysicalCteScan extends PhysicalBase {
+  readonly kind: 'cte-scan';
+  readonly definition: CteDefinition;
+  readonly alias: string;
+  /** Undefined inside the recursive step, where it reads the rows of the previous iteration. */
+  readonly plan: PhysicalPlan | undefined;
+}
+
+export interface PhysicalRecursiveCte extends PhysicalBase {
+  readonly kind: 'recursive-cte';
+  readonly seed: PhysicalPlan;
+  readonly step: PhysicalPlan;
+  readonly working: CteDefinition;
+  readonly distinct: boolean;
+}
+
+export interface PhysicalMaxOneRow extends PhysicalBase {
+  readonly kind: 'max-one-row';
+  readonly child: PhysicalPlan;
+}
+
+/** Gathers, in any order, the rows of all columnar nodes, each of which runs `child` on its shard of the tables. */
+export interface PhysicalExchange extends PhysicalBase {
+  readonly kind: 'exchange';
+  readonly child: PhysicalPlan;
+  /** An integer shuffle key. Each node receives only the rows whose key belongs to its shard. */
+  readonly key?: Expression | undefined;
+}
+
+export function physicalChildren(plan: PhysicalPlan): readonly PhysicalPlan[] {
+  switch (plan.kind) {
+    case 'point-get':
+    case 'scan':
+    case 'reader':
+    case 'virtual-scan':
+    case 'values':
+    case 'json-table':
+    case 'stored-call':
+    case 'text-search':
+      return [];
+    case 'cte-scan':
+      return plan.plan === undefined ? [] : [plan.plan];
+    case 'hash-join':
+    case 'loop-join':
+    case 'index-join':
+    case 'apply':
+      return [plan.left, plan.right];
+    case 'set-operation':
+      return plan.children;
+    case 'recursive-cte':
+      return [plan.seed, plan.step];
+    default:
+      return [plan.child];
+  }
+}
+
+/** Returns the same operator with mapped children. */
+export function mapPhysicalChildren(plan: PhysicalPlan, map: (child: PhysicalPlan) => PhysicalPlan): PhysicalPlan {
+  switch (plan.kind) {
+    case 'point-get':
+    case 'scan':
+    case 'reader':
+    case 'virtual-scan':
+    case 'values':
+    case 'json-table':
+    case 'stored-call':
+    case 'text-search':
+      return plan;
+    case 'cte-scan':
+      return plan.plan === undefined ? plan : { ...plan, plan: map(plan.plan) };
+    case 'hash-join':
+    case 'loop-join':
+    case 'index-join':
+    case 'apply':
+      return { ...plan, left: map(plan.left), right: map(plan.right) };
+    case 'set-operation':
+      return { ...plan, children: plan.children.map(map) };
+    case 'recursive-cte':
+      return { ...plan, seed: map(plan.seed), step: map(plan.step) };
+    default:
+      return { ...plan, child: map(plan.child) };
+  }
+}

@@ -1,0 +1,141 @@
+/** Constructors of logical plan nodes that compute `columns` consistently. */
+
+import { type Expression, fieldTypes, roundedToDeclaredScale } from '../../../engine/index.ts';
+import type {
+  Apply,
+  ApplyMode,
+  Join,
+  JoinType,
+  Limit,
+  LogicalPlan,
+  PlanColumn,
+  Projection,
+  Selection,
+  Sort,
+  SortItem,
+  ValuesPlan,
+} from './logical-plan.ts';
+
+export function nullableColumns(columns: readonly PlanColumn[]): PlanColumn[] {
+  return columns.map((column) =>
+    column.type.nullable ? column : { ...column, type: { ...column.type, nullable: true } },
+  );
+}
+
+/** One row without columns: what a SELECT without FROM reads. */
+export const oneRow: ValuesPlan = { kind: 'values', columns: [], rows: [[]] };
+
+export function select(child: LogicalPlan, conditions: readonly Expression[]): LogicalPlan {
+  if (conditions.length === 0) return child;
+  const selection: Selection = { kind: 'selection', child, columns: child.columns, conditions };
+  return selection;
+}
+
+/** Returns a filter that predicate pushdown leaves where it is. */
+export function fixedSelect(child: LogicalPlan, conditions: readonly Expression[]): LogicalPlan {
+  return conditions.length === 0
+    ? child
+    : { kind: 'selection', child, columns: child.columns, conditions, isFixed: true };
+}
+
+export function project(
+  child: LogicalPlan,
+  columns: readonly PlanColumn[],
+  expressions: readonly Expression[],
+): Projection {
+  return { kind: 'projection', child, columns, expressions };
+}
+
+/** Keeps some of the child's columns, in the given order. */
+export function keep(child: LogicalPlan, columns: readonly PlanColumn[]): Projection {
+  return project(
+    child,
+    columns,
+    columns.map((column) => ({ kind: 'column', index: column.uid, type: column.type, name: column.name })),
+  );
+}
+
+export function join(
+  type: JoinType,
+  left: LogicalPlan,
+  right: LogicalPlan,
+  conditions: readonly Expression[],
+  straight = false,
+): Join {
+  return { kind: 'join', type, left, right, columns: joinColumns(type, left, right), conditions, straight };
+}
+
+export function joinColumns(type: JoinType, left: LogicalPlan, right: LogicalPlan): readonly PlanColumn[] {
+  switch (type) {
+    case 'inner':
+      return [...left.columns, ...right.columns];
+    case 'left':
+      return [...left.columns, ...nullableColumns(right.columns)];
+    default:
+      return left.columns;
+  }
+}
+
+export function apply(left: LogicalPlan, right: LogicalPlan, mode: ApplyMode, output: readonly PlanColumn[]): Apply {
+  return { kind: 'apply', mode, left, right, columns: [...left.columns, ...output] };
+}
+
+export function applyPending(plan: LogicalPlan, applies: readonly PendingApply[]): LogicalPlan {
+  return applies.reduce<LogicalPlan>((left, { mode, plan: right, output }) => apply(left, right, mode, output), plan);
+}
+
+export function sort(child: LogicalPlan, items: readonly SortItem[]): LogicalPlan {
+  if (items.length === 0) return child;
+  const keys = items.map((item) => ({ ...item, expression: roundedToDeclaredScale(item.expression) }));
+  const node: Sort = { kind: 'sort', child, columns: child.columns, items: keys };
+  return node;
+}
+
+export function limit(child: LogicalPlan, count: Expression, offset: Expression | undefined): Limit {
+  return { kind: 'limit', child, columns: child.columns, count, offset };
+}
+
+/** Returns the first row of a plan. */
+export function firstRow(child: LogicalPlan): Limit {
+  return limit(child, { kind: 'constant', value: 1, type: fieldTypes.bigint() }, undefined);
+}
+
+/** Concatenates plans that have the same columns. */
+export function unionAll(children: readonly LogicalPlan[], columns: readonly PlanColumn[]): LogicalPlan {
+  const [only, second] = children;
+  if (only !== undefined && second === undefined) return only;
+  const branches = children.map((child) => keep(child, columns));
+  return { kind: 'set-operation', operator: 'union', all: true, children: branches, columns };
+}
+
+/** The same join with its sides exchanged. */
+export function turned(plan: Join): Join {
+  let other = turnedJoins.get(plan);
+  if (other === undefined) {
+    other = { ...plan, left: plan.right, right: plan.left, columns: [...plan.right.columns, ...plan.left.columns] };
+    turnedJoins.set(plan, other);
+  }
+  return other;
+}
+
+/** The optimizer caches its estimates by plan node, so each join is turned only once. */
+const turnedJoins = new WeakMap<Join, Join>();
+
+/** Returns the join, and also its mirror image if the sides may be exchanged. */
+export function bothWays(plan: Join): readonly Join[] {
+  return plan.type === 'inner' && !plan.straight ? [plan, turned(plan)] : [plan];
+}
+
+/** A subquery to be applied to the block's rows before the expression that uses `column` is evaluated. */
+export interface PendingApply {
+  readonly mode: ApplyMode;
+  readonly plan: LogicalPlan;
+  readonly output: readonly PlanColumn[];
+}
+
+/** Returns a subquery without tables that computes one expression of the outer row. */
+export function valueStep(value: Expression, nextUid: () => number): PendingApply {
+  const column = (): PlanColumn => ({ uid: nextUid(), type: { ...value.type, nullable: true }, name: 'value' });
+  const plan: ValuesPlan = { kind: 'values', columns: [column()], rows: [[value]] };
+  return { mode: { kind: 'scalar' }, plan, output: [column()] };
+}

@@ -1,0 +1,273 @@
+/** Traverses and rebuilds logical plans, and finds the outer columns that a plan references. */
+
+import { type Expression, isPure, type WindowDescriptor } from '../../../engine/index.ts';
+import { callsWithSideEffects, forEachColumn } from './expressions.ts';
+import {
+  type ApplyMode,
+  type CteDefinition,
+  childrenOf,
+  type DataSource,
+  type FrameBound,
+  type LogicalPlan,
+  type PlanColumn,
+  type SortItem,
+  type WindowFrame,
+} from './logical-plan.ts';
+import { joinColumns } from './plan-builders.ts';
+
+/**
+ * Returns the node with `map` applied to each child, or the same node if no child changed. Pass-through columns are
+ * recomputed.
+ */
+export function mapChildren(plan: LogicalPlan, map: (child: LogicalPlan) => LogicalPlan): LogicalPlan {
+  switch (plan.kind) {
+    case 'data-source':
+    case 'virtual-source':
+    case 'values':
+    case 'json-table':
+    case 'stored-call':
+    case 'text-search':
+    case 'cte-reference':
+      return plan;
+    case 'join': {
+      const left = map(plan.left);
+      const right = map(plan.right);
+      return left === plan.left && right === plan.right
+        ? plan
+        : { ...plan, left, right, columns: joinColumns(plan.type, left, right) };
+    }
+    case 'apply': {
+      const left = map(plan.left);
+      const right = map(plan.right);
+      if (left === plan.left && right === plan.right) return plan;
+      return { ...plan, left, right, columns: [...left.columns, ...ownColumns(plan, plan.left)] };
+    }
+    case 'set-operation':
+      return { ...plan, children: plan.children.map(map) };
+    case 'recursive-cte':
+      return { ...plan, seed: map(plan.seed), step: map(plan.step) };
+    case 'projection':
+    case 'aggregation': {
+      const child = map(plan.child);
+      return child === plan.child ? plan : { ...plan, child };
+    }
+    case 'expand':
+    case 'window': {
+      const child = map(plan.child);
+      if (child === plan.child) return plan;
+      return { ...plan, child, columns: [...child.columns, ...ownColumns(plan, plan.child)] };
+    }
+    default: {
+      const child = map(plan.child);
+      return child === plan.child ? plan : { ...plan, child, columns: child.columns };
+    }
+  }
+}
+
+/** Returns the columns that a node appends to those of its input. */
+function ownColumns(plan: LogicalPlan, input: LogicalPlan): readonly PlanColumn[] {
+  return plan.columns.slice(input.columns.length);
+}
+
+/** The expressions a node evaluates itself (not those of its children). */
+export function expressionsOf(plan: LogicalPlan): readonly Expression[] {
+  switch (plan.kind) {
+    case 'data-source':
+    case 'selection':
+    case 'join':
+      return plan.conditions;
+    case 'values':
+      return plan.rows.flat();
+    case 'json-table':
+      return [plan.document];
+    case 'stored-call':
+      return plan.args;
+    case 'text-search':
+      return [plan.against];
+    case 'projection':
+      return plan.expressions;
+    case 'apply':
+      return modeExpressions(plan.mode);
+    case 'aggregation':
+      return [
+        ...plan.groupBy,
+        ...plan.aggregates.flatMap(({ descriptor }) => [
+          ...descriptor.args,
+          ...descriptor.orderBy.map((item) => item.expression),
+        ]),
+      ];
+    case 'expand':
+      return plan.groups;
+    case 'window':
+      return [
+        ...plan.partitionBy,
+        ...plan.orderBy.map((item) => item.expression),
+        ...plan.calls.flatMap((call) => call.descriptor.args),
+        ...frameExpressions(plan.frame),
+      ];
+    case 'sort':
+      return plan.items.map((item) => item.expression);
+    case 'limit':
+      return plan.offset === undefined ? [plan.count] : [plan.count, plan.offset];
+    default:
+      return [];
+  }
+}
+
+function modeExpressions(mode: ApplyMode): readonly Expression[] {
+  if (mode.kind === 'in-place')
+    return [...(mode.guard === undefined ? [] : [mode.guard]), ...modeExpressions(mode.result)];
+  if (mode.kind === 'quantified') return [mode.comparison];
+  return mode.kind === 'join' ? mode.conditions : [];
+}
+
+function frameExpressions(frame: WindowFrame | undefined): readonly Expression[] {
+  if (frame === undefined) return [];
+  return [frame.start, frame.end].flatMap((bound) =>
+    bound.kind === 'rows' ? [bound.count] : bound.kind === 'range' ? [bound.target] : [],
+  );
+}
+
+/** Yields the nodes of a plan and of the CTEs that it reads, visiting each CTE once. */
+export function* nodesOf(plan: LogicalPlan, ctes = new Set<CteDefinition>()): Generator<LogicalPlan> {
+  yield plan;
+  for (const child of childrenOf(plan)) yield* nodesOf(child, ctes);
+  if (plan.kind !== 'cte-reference' || ctes.has(plan.definition)) return;
+  ctes.add(plan.definition);
+  if (plan.definition.plan !== undefined) yield* nodesOf(plan.definition.plan, ctes);
+}
+
+/** Returns whether the plan only filters and projects one table. */
+export function isPipeline(plan: LogicalPlan): boolean {
+  return plan.kind === 'selection' || plan.kind === 'projection' ? isPipeline(plan.child) : plan.kind === 'data-source';
+}
+
+/** Returns the first stored table that a plan reads. */
+export function firstSource(plan: LogicalPlan): DataSource | undefined {
+  for (const node of nodesOf(plan)) if (node.kind === 'data-source') return node;
+  return undefined;
+}
+
+/** Returns the CTEs that a plan reads, directly or indirectly. */
+export function ctesOf(plan: LogicalPlan): ReadonlySet<CteDefinition> {
+  const ctes = new Set<CteDefinition>();
+  for (const _ of nodesOf(plan, ctes));
+  return ctes;
+}
+
+/** Returns whether a plan calls a function that has side effects or returns a different value each time. */
+export function hasSideEffects(plan: LogicalPlan): boolean {
+  for (const node of nodesOf(plan))
+    if (isUnsteadyCall(node) || expressionsOf(node).some(callsWithSideEffects)) return true;
+  return false;
+}
+
+/** Returns whether repeated runs of a plan within one statement give the same result for the same outer values. */
+export function isSteady(plan: LogicalPlan): boolean {
+  for (const node of nodesOf(plan)) if (isUnsteadyCall(node) || !expressionsOf(node).every(isPure)) return false;
+  return true;
+}
+
+/** Returns true for LOAD_FILE() and for a stored function that is not declared DETERMINISTIC. */
+function isUnsteadyCall(plan: LogicalPlan): boolean {
+  if (plan.kind !== 'stored-call') return false;
+  return plan.program === 'load_file' || plan.program.routine?.isDeterministic !== true;
+}
+
+/** Uids that the plan uses but does not produce: its correlation with enclosing Applies. */
+export function freeUids(plan: LogicalPlan): Set<number> {
+  const used = new Set<number>();
+  const produced = new Set<number>();
+  for (const node of nodesOf(plan)) {
+    for (const column of node.columns) produced.add(column.uid);
+    for (const expression of expressionsOf(node)) forEachColumn(expression, (column) => used.add(column.index));
+  }
+  for (const uid of produced) used.delete(uid);
+  return used;
+}
+
+/** The plan with `map` over each expression that its nodes evaluate, those of common table expressions included. */
+export function mapExpressions(plan: LogicalPlan, map: (expression: Expression) => Expression): LogicalPlan {
+  const seen = new Set<CteDefinition>();
+  const visit = (node: LogicalPlan): LogicalPlan => {
+    if (node.kind === 'cte-reference' && !seen.has(node.definition)) {
+      seen.add(node.definition);
+      if (node.definition.plan !== undefined) node.definition.plan = visit(node.definition.plan);
+    }
+    return mapOwnExpressions(mapChildren(node, visit), map);
+  };
+  return visit(plan);
+}
+
+/** Returns the node with `map` applied to the expressions that it evaluates itself. */
+export function mapOwnExpressions(plan: LogicalPlan, map: (expression: Expression) => Expression): LogicalPlan {
+  const item = ({ expression, descending }: SortItem): SortItem => ({ expression: map(expression), descending });
+  switch (plan.kind) {
+    case 'data-source':
+    case 'selection':
+    case 'join':
+      return { ...plan, conditions: plan.conditions.map(map) };
+    case 'values':
+      return { ...plan, rows: plan.rows.map((row) => row.map(map)) };
+    case 'json-table':
+      return { ...plan, document: map(plan.document) };
+    case 'stored-call':
+      return { ...plan, args: plan.args.map(map) };
+    case 'text-search':
+      return { ...plan, against: map(plan.against) };
+    case 'projection':
+      return { ...plan, expressions: plan.expressions.map(map) };
+    case 'apply':
+      return { ...plan, mode: mapMode(plan.mode, map) };
+    case 'aggregation': {
+      const aggregates = plan.aggregates.map(({ uid, descriptor }) => ({
+        uid,
+        descriptor: { ...descriptor, args: descriptor.args.map(map), orderBy: descriptor.orderBy.map(item) },
+      }));
+      return { ...plan, groupBy: plan.groupBy.map(map), aggregates };
+    }
+    case 'expand':
+      return { ...plan, groups: plan.groups.map(map) };
+    case 'window': {
+      const calls = plan.calls.map(({ uid, descriptor }) => ({ uid, descriptor: mapWindowCall(descriptor, map) }));
+      const { partitionBy, orderBy, frame } = plan;
+      return {
+        ...plan,
+        partitionBy: partitionBy.map(map),
+        orderBy: orderBy.map(item),
+        frame: mapFrame(frame, map),
+        calls,
+      };
+    }
+    case 'sort':
+      return { ...plan, items: plan.items.map(item) };
+    default:
+      return plan;
+  }
+}
+
+export function mapMode(mode: ApplyMode, map: (expression: Expression) => Expression): ApplyMode {
+  if (mode.kind === 'in-place')
+    return { ...mode, result: mapMode(mode.result, map), guard: mode.guard && map(mode.guard) };
+  if (mode.kind === 'quantified') return { ...mode, comparison: map(mode.comparison) };
+  return mode.kind === 'join' ? { ...mode, conditions: mode.conditions.map(map) } : mode;
+}
+
+export function mapWindowCall(
+  descriptor: WindowDescriptor,
+  map: (expression: Expression) => Expression,
+): WindowDescriptor {
+  const args = descriptor.args.map(map);
+  const { aggregate } = descriptor;
+  return { ...descriptor, args, aggregate: aggregate === undefined ? undefined : { ...aggregate, args } };
+}
+
+export function mapFrame(
+  frame: WindowFrame | undefined,
+  map: (expression: Expression) => Expression,
+): WindowFrame | undefined {
+  if (frame === undefined) return undefined;
+  const bound = (side: FrameBound): FrameBound =>
+    side.kind === 'range' ? { kind: 'range', target: map(side.target) } : side;
+  return { unit: frame.unit, start: bound(frame.start), end: bound(frame.end) };
+}

@@ -1,0 +1,194 @@
+/**
+ * Maps MySQL types to Arrow types, and builds Arrow columns. Invalid dates (0000-00-00, 2024-02-00) cannot be
+ * represented and become NULL. A TIME may exceed a day, so it is a duration.
+ */
+
+import type { DataType } from 'apache-arrow';
+import { type DateTime, type Datum, type Decimal, type FieldType, textFunction } from '../../../engine/index.ts';
+
+export type Arrow = typeof import('apache-arrow');
+export type ArrowData = ReturnType<Arrow['makeData']>;
+
+export interface ArrowColumn {
+  readonly type: DataType;
+  data(values: readonly Datum[]): ArrowData;
+}
+
+type Value = Exclude<Datum, null>;
+
+const MICROS_PER_DAY = 86_400_000_000n;
+/** The precision that fits in 128 bits. MySQL's DECIMAL has up to 65 digits. */
+const MAX_SHORT_DIGITS = 38;
+
+export function arrowColumn(arrow: Arrow, type: FieldType): ArrowColumn {
+  switch (type.class) {
+    case 'int':
+      return integers(arrow, type);
+    case 'real':
+      return type.name === 'float'
+        ? numbers(arrow, new arrow.Float32(), Float32Array)
+        : numbers(arrow, new arrow.Float64(), Float64Array);
+    case 'decimal':
+      return decimals(arrow, type);
+    case 'datetime':
+      return type.name === 'date' ? days(arrow) : moments(arrow);
+    case 'time':
+      return longs(arrow, new arrow.DurationMicrosecond(), (value) => BigInt(value as number));
+    case 'bytes':
+      return texts(arrow, new arrow.Binary(), (value) => value as Uint8Array);
+    case 'null':
+      return { type: new arrow.Null(), data: ({ length }) => arrow.makeData({ type: new arrow.Null(), length }) };
+    default: {
+      const textOf = textFunction(type);
+      return texts(arrow, new arrow.Utf8(), (value) => Buffer.from(textOf(value), 'utf8'));
+    }
+  }
+}
+
+function integers(arrow: Arrow, { name, unsigned }: FieldType): ArrowColumn {
+  switch (name) {
+    case 'tinyint':
+      return unsigned ? numbers(arrow, new arrow.Uint8(), Uint8Array) : numbers(arrow, new arrow.Int8(), Int8Array);
+    case 'smallint':
+    case 'year':
+      return unsigned ? numbers(arrow, new arrow.Uint16(), Uint16Array) : numbers(arrow, new arrow.Int16(), Int16Array);
+    case 'mediumint':
+    case 'int':
+      return unsigned ? numbers(arrow, new arrow.Uint32(), Uint32Array) : numbers(arrow, new arrow.Int32(), Int32Array);
+    default:
+      return longs(arrow, unsigned ? new arrow.Uint64() : new arrow.Int64(), (value) => BigInt(value as number));
+  }
+}
+
+/** Arrow's validity bitmap: bit i is set if row i is not NULL. */
+class Presence {
+  readonly nullBitmap: Uint8Array;
+  nullCount: number;
+
+  constructor(rows: number) {
+    this.nullBitmap = new Uint8Array(Math.ceil(rows / 64) * 8);
+    this.nullCount = rows;
+  }
+
+  set(row: number): void {
+    this.nullBitmap[row >> 3]! |= 1 << (row & 7);
+    this.nullCount--;
+  }
+}
+
+type Numbers =
+  | Int8Array
+  | Uint8Array
+  | Int16Array
+  | Uint16Array
+  | Int32Array
+  | Uint32Array
+  | Float32Array
+  | Float64Array;
+
+function numbers(
+  arrow: Arrow,
+  type: DataType,
+  NumberArray: new (length: number) => Numbers,
+  numberOf: (value: Value) => number | undefined = Number,
+): ArrowColumn {
+  return {
+    type,
+    data: (values) => {
+      const data = new NumberArray(values.length);
+      const presence = new Presence(values.length);
+      for (let row = 0; row < values.length; row++) {
+        const value = values[row] ?? null;
+        const number = value === null ? undefined : numberOf(value);
+        if (number === undefined) continue;
+        data[row] = number;
+        presence.set(row);
+      }
+      return arrow.makeData({ type, length: values.length, data, ...presence } as never);
+    },
+  };
+}
+
+function longs(arrow: Arrow, type: DataType, longOf: (value: Value) => bigint | undefined): ArrowColumn {
+  return {
+    type,
+    data: (values) => {
+      // Signed and unsigned values have the same bit patterns.
+      const data = new BigInt64Array(values.length);
+      const presence = new Presence(values.length);
+      for (let row = 0; row < values.length; row++) {
+        const value = values[row] ?? null;
+        const long = value === null ? undefined : longOf(value);
+        if (long === undefined) continue;
+        data[row] = long;
+        presence.set(row);
+      }
+      const isSigned = !(type instanceof arrow.Uint64);
+      return arrow.makeData({
+        type,
+        length: values.length,
+        data: isSigned ? data : new BigUint64Array(data.buffer),
+        ...presence,
+      } as never);
+    },
+  };
+}
+
+function days(arrow: Arrow): ArrowColumn {
+  return numbers(arrow, new arrow.DateDay(), Int32Array, (value) => (value as DateTime).epochDay);
+}
+
+function moments(arrow: Arrow): ArrowColumn {
+  return longs(arrow, new arrow.TimestampMicrosecond(), (value) => {
+    const { epochDay, micros } = value as DateTime;
+    return epochDay === undefined ? undefined : BigInt(epochDay) * MICROS_PER_DAY + BigInt(micros);
+  });
+}
+
+function decimals(arrow: Arrow, { length: digits, scale }: FieldType): ArrowColumn {
+  const isShort = digits <= MAX_SHORT_DIGITS;
+  const type = new arrow.Decimal(scale, digits, isShort ? 128 : 256);
+  const words = isShort ? 2 : 4;
+  return {
+    type,
+    data: (values) => {
+      const data = new BigInt64Array(values.length * words);
+      const presence = new Presence(values.length);
+      for (let row = 0; row < values.length; row++) {
+        const value = values[row] ?? null;
+        if (value === null) continue;
+        let rest = BigInt((value as Decimal).round(scale).coefficient);
+        for (let word = 0; word < words; word++) {
+          data[row * words + word] = rest;
+          rest >>= 64n;
+        }
+        presence.set(row);
+      }
+      return arrow.makeData({ type, length: values.length, data: new Uint32Array(data.buffer), ...presence } as never);
+    },
+  };
+}
+
+function texts(arrow: Arrow, type: DataType, bytesOf: (value: Value) => Uint8Array): ArrowColumn {
+  return {
+    type,
+    data: (values) => {
+      const valueOffsets = new Int32Array(values.length + 1);
+      const presence = new Presence(values.length);
+      const parts: Uint8Array[] = [];
+      let end = 0;
+      for (let row = 0; row < values.length; row++) {
+        const value = values[row] ?? null;
+        if (value !== null) {
+          const bytes = bytesOf(value);
+          parts.push(bytes);
+          end += bytes.length;
+          presence.set(row);
+        }
+        valueOffsets[row + 1] = end;
+      }
+      const data = Buffer.concat(parts, end);
+      return arrow.makeData({ type, length: values.length, valueOffsets, data, ...presence } as never);
+    },
+  };
+}

@@ -1,0 +1,135 @@
+/**
+ * Encodes record batches for Arrow Flight, which carries the header and the body of each IPC message separately.
+ *
+ * In the IPC stream format a message is `ffffffff ‖ i32 header length ‖ header ‖ body`, and a zero-length header ends
+ * the stream.
+ */
+
+import type { Field, RecordBatch, Schema } from 'apache-arrow';
+import type { Batch, Datum, FieldType } from '../../../engine/index.ts';
+import type { ResultColumn } from '../../statement/result.ts';
+import { type Arrow, type ArrowColumn, type ArrowData, arrowColumn } from './arrow-columns.ts';
+import { BATCH_ROWS, BATCH_TEXT_BYTES } from './limits.ts';
+
+export interface ArrowMessage {
+  readonly dataHeader: Uint8Array;
+  readonly dataBody: Uint8Array;
+}
+
+const PREFIX_BYTES = 8;
+const CONTINUATION = 0xffff_ffff;
+const NO_BYTES = new Uint8Array();
+
+/** The column metadata that goes into an Arrow schema. */
+export type ColumnLabel = Pick<ResultColumn, 'name' | 'type'> &
+  Partial<Pick<ResultColumn, 'database' | 'originalTable'>>;
+
+function fieldOf(arrow: Arrow, column: ColumnLabel): Field {
+  const { name, type } = column;
+  // An invalid date becomes NULL even in a NOT NULL column.
+  const isNullable = type.nullable || type.class === 'datetime';
+  return new arrow.Field(name, arrowColumn(arrow, type).type, isNullable, labelsOf(column));
+}
+
+/**
+ * Returns a field's metadata. Catalog results have none, because clients compare their schemas with the specification.
+ */
+function labelsOf({ type, database, originalTable }: ColumnLabel): Map<string, string> {
+  const labels = new Map<string, string>();
+  if (database === undefined || originalTable === undefined) return labels;
+  const add = (name: string, value: string | number): unknown => labels.set(`ARROW:FLIGHT:SQL:${name}`, String(value));
+  add('TYPE_NAME', type.name.toUpperCase());
+  if (database !== '') add('DB_SCHEMA_NAME', database);
+  if (originalTable !== '') add('TABLE_NAME', originalTable);
+  if (type.class === 'decimal') {
+    add('PRECISION', type.length);
+    add('SCALE', type.scale);
+  }
+  return labels;
+}
+
+export function schemaOf(arrow: Arrow, columns: readonly ColumnLabel[]): Schema {
+  return new arrow.Schema(columns.map((column) => fieldOf(arrow, column)));
+}
+
+function lengthOfHeader(stream: Uint8Array, at: number): number {
+  return new DataView(stream.buffer, stream.byteOffset + at).getInt32(4, true);
+}
+
+/** Returns the schema message including its prefix, as FlightInfo carries it. */
+export function schemaMessage(arrow: Arrow, schema: Schema): Uint8Array {
+  const stream = arrow.tableToIPC(new arrow.Table(schema), 'stream');
+  return stream.subarray(0, PREFIX_BYTES + lengthOfHeader(stream, 0));
+}
+
+/** Returns the schema message that starts every stream. */
+export function openingMessage(arrow: Arrow, schema: Schema): ArrowMessage {
+  return { dataHeader: schemaMessage(arrow, schema).subarray(PREFIX_BYTES), dataBody: NO_BYTES };
+}
+
+export function batchMessage(arrow: Arrow, schema: Schema, columns: readonly ArrowData[], rows: number): ArrowMessage {
+  const type = new arrow.Struct(schema.fields);
+  const data = arrow.makeData({ type, length: rows, nullCount: 0, children: columns } as never);
+  const batch = new arrow.RecordBatch(schema, data as never) as RecordBatch;
+  // An Arrow Table is not used, because it cannot have two columns with the same name.
+  const stream = arrow.RecordBatchStreamWriter.writeAll([batch]).toUint8Array(true);
+  const begin = PREFIX_BYTES + lengthOfHeader(stream, 0);
+  const body = begin + PREFIX_BYTES + lengthOfHeader(stream, begin);
+  return {
+    dataHeader: stream.subarray(begin + PREFIX_BYTES, body),
+    dataBody: stream.subarray(body, stream.length - PREFIX_BYTES),
+  };
+}
+
+/** Converts a client's Flight message back to the IPC stream format. */
+export function streamPart({ dataHeader, dataBody }: ArrowMessage): Uint8Array {
+  const prefix = new DataView(new ArrayBuffer(PREFIX_BYTES));
+  const padding = -dataHeader.length & 7;
+  prefix.setUint32(0, CONTINUATION, true);
+  prefix.setInt32(4, dataHeader.length + padding, true);
+  return Buffer.concat([new Uint8Array(prefix.buffer), dataHeader, new Uint8Array(padding), dataBody]);
+}
+
+/** Buffers result rows until they fill a record batch. */
+export class BatchWriter {
+  readonly schema: Schema;
+  readonly #arrow: Arrow;
+  readonly #types: readonly FieldType[];
+  readonly #columns: readonly ArrowColumn[];
+  #values: Datum[][];
+  #rows = 0;
+  #textBytes = 0;
+
+  constructor(arrow: Arrow, columns: readonly ColumnLabel[]) {
+    this.#arrow = arrow;
+    this.#types = columns.map(({ type }) => type);
+    this.#columns = this.#types.map((type) => arrowColumn(arrow, type));
+    this.schema = schemaOf(arrow, columns);
+    this.#values = this.#types.map(() => []);
+  }
+
+  /** Adds rows, and returns a message if the record batch is full. */
+  add(batch: Batch): ArrowMessage | undefined {
+    for (const [i, values] of this.#values.entries()) {
+      const source = batch.columns[i]?.values ?? [];
+      for (let row = 0; row < batch.length; row++) {
+        const value = source[row] ?? null;
+        values.push(value);
+        if (typeof value === 'string' || value instanceof Uint8Array) this.#textBytes += value.length;
+      }
+    }
+    this.#rows += batch.length;
+    return this.#rows >= BATCH_ROWS || this.#textBytes >= BATCH_TEXT_BYTES ? this.finish() : undefined;
+  }
+
+  /** Returns a message with the buffered rows, if there are any. */
+  finish(): ArrowMessage | undefined {
+    if (this.#rows === 0) return undefined;
+    const data = this.#columns.map((column, i) => column.data(this.#values[i] ?? []));
+    const message = batchMessage(this.#arrow, this.schema, data, this.#rows);
+    this.#values = this.#types.map(() => []);
+    this.#rows = 0;
+    this.#textBytes = 0;
+    return message;
+  }
+}

@@ -1,0 +1,223 @@
+/**
+ * An authenticated Flight SQL client and its state: sessions, unfetched results, prepared statements and transactions.
+ * Sequential statements share a session, so SET and USE affect later ones.
+ */
+
+import type { Clock, Random } from '../../../base/index.ts';
+import { RpcError } from '../../../base/rpc/index.ts';
+import { sqlErrors } from '../../../engine/index.ts';
+import { quoteIdentifier } from '../../../parser/index.ts';
+import type { BoundParameter, ConnectionIdentity, SessionFactory } from '../mysql/session-port.ts';
+import { FlightSession } from './flight-session.ts';
+import { MAX_HANDLES, MAX_SESSIONS, SESSION_IDLE_MS } from './limits.ts';
+import type { QueryResult } from './query-result.ts';
+
+export interface LoginContext {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly sessions: SessionFactory;
+  newConnectionId(): number;
+}
+
+export interface PreparedStatement {
+  readonly session: FlightSession;
+  readonly statementId: number;
+  readonly parameterCount: number;
+  /** One row of values for each execution. */
+  rows: readonly (readonly BoundParameter[])[];
+}
+
+export interface Kinds {
+  result: { readonly session: FlightSession; readonly result: QueryResult };
+  statement: PreparedStatement;
+  transaction: { readonly session: FlightSession };
+  savepoint: { readonly session: FlightSession; readonly name: string };
+}
+
+type Handle = { readonly [Kind in keyof Kinds]: { readonly kind: Kind; readonly value: Kinds[Kind] } }[keyof Kinds];
+
+export class FlightLogin {
+  readonly #context: LoginContext;
+  readonly #identity: Omit<ConnectionIdentity, 'connectionId' | 'database'>;
+  readonly #sessions: FlightSession[] = [];
+  readonly #handles = new Map<string, Handle>();
+  #database: string | undefined;
+  usedMs: number;
+
+  constructor(context: LoginContext, identity: FlightLogin['identity']) {
+    this.#context = context;
+    this.#identity = identity;
+    this.usedMs = context.clock.monotonicMs();
+  }
+
+  get identity(): Omit<ConnectionIdentity, 'connectionId' | 'database'> {
+    return this.#identity;
+  }
+
+  // ---- sessions -------------------------------------------------------------------------------------------------------
+
+  /**
+   * Returns a session for a statement outside a transaction. It is the first idle one, or a new one if all are busy.
+   * Throws SqlError.
+   */
+  async session(): Promise<FlightSession> {
+    const free = this.#sessions.filter(({ inTransaction }) => !inTransaction);
+    const idle = free.find(({ isBusy }) => !isBusy);
+    const session = idle ?? (this.#sessions.length < MAX_SESSIONS ? await this.#open() : free[0]);
+    if (session === undefined) throw sqlErrors.conCountError();
+    session.usedMs = this.#context.clock.monotonicMs();
+    return session;
+  }
+
+  async #open(): Promise<FlightSession> {
+    const { sessions, clock } = this.#context;
+    const database = this.#sessions[0]?.database ?? this.#database;
+    let session: FlightSession | undefined;
+    const control = {
+      disconnect: () => void (session && this.#drop(session)),
+      tlsDetails: () => undefined,
+      requestLocalFile: () => {
+        throw sqlErrors.notAllowedCommand();
+      },
+    };
+    const identity = { ...this.#identity, connectionId: this.#context.newConnectionId(), database };
+    const opened = await sessions.open(identity, control);
+    session = new FlightSession(opened, database, clock.monotonicMs());
+    this.#sessions.push(session);
+    return session;
+  }
+
+  /** Sets the default database of the first idle session and of future ones. Throws 1049. */
+  async use(database: string): Promise<void> {
+    const session = await this.session();
+    await session.query(`USE ${quoteIdentifier(database)}`).affectedRows();
+    this.#database = database;
+  }
+
+  get database(): string | undefined {
+    return this.#sessions[0]?.database ?? this.#database;
+  }
+
+  async #drop(session: FlightSession): Promise<void> {
+    const at = this.#sessions.indexOf(session);
+    if (at < 0) return;
+    if (at === 0) this.#database = session.database;
+    this.#sessions.splice(at, 1);
+    for (const [id, { value }] of this.#handles) if (value.session === session) this.#handles.delete(id);
+    await session.close();
+  }
+
+  /** Closes sessions that have been idle for too long, which rolls back their transactions. */
+  tidy(nowMs: number): void {
+    for (const session of [...this.#sessions]) {
+      if (session.isIdle && nowMs - session.usedMs > SESSION_IDLE_MS) void this.#drop(session);
+    }
+  }
+
+  async close(): Promise<void> {
+    for (const session of [...this.#sessions]) await this.#drop(session);
+  }
+
+  // ---- handles --------------------------------------------------------------------------------------------------------
+
+  keep<Kind extends keyof Kinds>(kind: Kind, value: Kinds[Kind]): Uint8Array {
+    if (this.#handles.size >= MAX_HANDLES) {
+      throw new RpcError(
+        'resource-exhausted',
+        `more than ${MAX_HANDLES} results, statements and transactions are open`,
+      );
+    }
+    const id = Buffer.from(this.#context.random.bytes(16)).toString('hex');
+    this.#handles.set(id, { kind, value } as Handle);
+    return Buffer.from(id, 'latin1');
+  }
+
+  find<Kind extends keyof Kinds>(kind: Kind, handle: Uint8Array): Kinds[Kind] {
+    const found = this.#handles.get(Buffer.from(handle).toString('latin1'));
+    if (found?.kind !== kind) throw new RpcError('not-found', `the ${kind} handle is unknown or has expired`);
+    const value = found.value as Kinds[Kind];
+    value.session.usedMs = this.#context.clock.monotonicMs();
+    return value;
+  }
+
+  take<Kind extends keyof Kinds>(kind: Kind, handle: Uint8Array): Kinds[Kind] {
+    const value = this.find(kind, handle);
+    this.#handles.delete(Buffer.from(handle).toString('latin1'));
+    return value;
+  }
+
+  touch(session: FlightSession): void {
+    session.usedMs = this.#context.clock.monotonicMs();
+  }
+
+  // ---- statements -----------------------------------------------------------------------------------------------------
+
+  /** Returns the session of the given transaction, or any free session if there is none. */
+  async sessionOf(transaction: Uint8Array | undefined): Promise<FlightSession> {
+    return transaction === undefined || transaction.length === 0
+      ? this.session()
+      : this.find('transaction', transaction).session;
+  }
+
+  async begin(): Promise<Uint8Array> {
+    const session = await this.session();
+    session.inTransaction = true;
+    try {
+      await session.query('START TRANSACTION').affectedRows();
+      return this.keep('transaction', { session });
+    } catch (error) {
+      session.inTransaction = false;
+      throw error;
+    }
+  }
+
+  async end(transaction: Uint8Array, how: 'COMMIT' | 'ROLLBACK'): Promise<void> {
+    const { session } = this.take('transaction', transaction);
+    try {
+      await session.query(how).affectedRows();
+    } finally {
+      session.inTransaction = false;
+    }
+  }
+
+  async beginSavepoint(transaction: Uint8Array, name: string): Promise<Uint8Array> {
+    const { session } = this.find('transaction', transaction);
+    await session.query(`SAVEPOINT ${quoteIdentifier(name)}`).affectedRows();
+    return this.keep('savepoint', { session, name });
+  }
+
+  async endSavepoint(savepoint: Uint8Array, how: 'RELEASE SAVEPOINT' | 'ROLLBACK TO SAVEPOINT'): Promise<void> {
+    const { session, name } =
+      how === 'RELEASE SAVEPOINT' ? this.take('savepoint', savepoint) : this.find('savepoint', savepoint);
+    await session.query(`${how} ${quoteIdentifier(name)}`).affectedRows();
+  }
+
+  async prepare(
+    sql: string,
+    transaction: Uint8Array | undefined,
+  ): Promise<{
+    readonly handle: Uint8Array;
+    readonly info: Awaited<ReturnType<FlightSession['prepare']>>;
+  }> {
+    const session = await this.sessionOf(transaction);
+    const info = await session.prepare(sql);
+    const { statementId, parameterTypes } = info;
+    const parameterCount = parameterTypes.length;
+    const rows = parameterCount === 0 ? [[]] : [];
+    return { handle: this.keep('statement', { session, statementId, parameterCount, rows }), info };
+  }
+
+  /** Starts a query. Its rows can be fetched once. */
+  async query(sql: string, transaction: Uint8Array | undefined): Promise<Kinds['result']> {
+    const session = await this.sessionOf(transaction);
+    return { session, result: session.query(sql) };
+  }
+
+  execute(statement: PreparedStatement): Kinds['result'] {
+    if (statement.rows.length === 0) {
+      throw new RpcError('invalid-argument', `the statement has ${statement.parameterCount} parameters without values`);
+    }
+    const { session, statementId, rows } = statement;
+    return { session, result: session.execute(statementId, rows) };
+  }
+}

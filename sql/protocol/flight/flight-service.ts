@@ -1,0 +1,256 @@
+/**
+ * The Arrow Flight SQL gRPC service. Each call carries a bearer token. GetFlightInfo starts a query and returns a
+ * ticket, with which DoGet fetches the rows.
+ */
+
+import {
+  encodeMessage,
+  type flight,
+  flightSql,
+  type Handlers,
+  type MessageStream,
+  messagesOf,
+  RpcError,
+} from '../../../base/rpc/index.ts';
+import { actionOf, actions } from './actions.ts';
+import type { Arrow } from './arrow-columns.ts';
+import { type ArrowMessage, BatchWriter, openingMessage, schemaMessage, schemaOf } from './arrow-messages.ts';
+import { parameterRows, readArrow } from './arrow-parameters.ts';
+import { type Command, commandIn, commandOf } from './commands.ts';
+import type { FlightLogin, Kinds } from './flight-login.ts';
+import { ingest } from './ingest.ts';
+import { MAX_PARAMETER_ROWS } from './limits.ts';
+import type { Caller, Logins } from './logins.ts';
+import { metadataMessages, metadataSchema } from './metadata-commands.ts';
+import { asRpcError } from './rpc-errors.ts';
+
+export interface FlightContext {
+  readonly arrow: Arrow;
+  readonly logins: Logins;
+  readonly version: string;
+}
+
+const NO_BYTES = new Uint8Array();
+
+export class FlightService {
+  readonly #context: FlightContext;
+
+  constructor(context: FlightContext) {
+    this.#context = context;
+  }
+
+  get handlers(): Handlers<typeof flight.FlightServiceDefinition> {
+    return {
+      handshake: (stream) => this.#answer(stream, () => this.#handshake(stream)),
+      listFlights: (stream) => stream.end(),
+      getFlightInfo: (descriptor, call) => this.#info(descriptor, call).catch(fail),
+      getSchema: (descriptor, call) => this.#schema(descriptor, call).catch(fail),
+      doGet: (stream, { ticket }) => this.#answer(stream, () => this.#get(stream, commandIn(ticket))),
+      doPut: (stream) => this.#answer(stream, () => this.#put(stream)),
+      doAction: (stream, { type, body }) =>
+        this.#answer(stream, async () => {
+          const login = await this.#context.logins.of(stream);
+          const result = await actionOf(type)(login, body, this.#context.arrow);
+          if (result !== undefined) stream.send({ body: result });
+        }),
+      listActions: (stream) => {
+        for (const type of Object.keys(actions)) stream.send({ type, description: '' });
+        stream.end();
+      },
+    };
+  }
+
+  /** Runs `work`, then ends the stream or fails it with the error. */
+  #answer<In, Out>(stream: MessageStream<In, Out>, work: () => Promise<void>): void {
+    work().then(
+      () => stream.end(),
+      (error: unknown) => stream.cancel(asRpcError(error)),
+    );
+  }
+
+  async #handshake(stream: MessageStream<flight.HandshakeRequest, flight.HandshakeResponse>): Promise<void> {
+    stream.sendHeader('authorization', await this.#context.logins.enter(stream));
+    stream.resume();
+  }
+
+  /** Starts a query. Metadata commands do not come here, because they run when they are fetched. */
+  async #begin(login: FlightLogin, { name, value }: Command): Promise<Kinds['result']> {
+    if (name === 'CommandStatementQuery') {
+      const { query, transactionId } = flightSql.CommandStatementQuery.decode(value);
+      return login.query(query, transactionId);
+    }
+    if (name === 'CommandPreparedStatementQuery') {
+      const { preparedStatementHandle } = flightSql.CommandPreparedStatementQuery.decode(value);
+      return login.execute(login.find('statement', preparedStatementHandle));
+    }
+    throw new RpcError('unimplemented', `${name} is not supported by GetFlightInfo`);
+  }
+
+  async #info(descriptor: flight.FlightDescriptor, caller: Caller): Promise<flight.FlightInfo> {
+    const { arrow, logins } = this.#context;
+    const login = await logins.of(caller);
+    const command = commandIn(descriptor.cmd);
+    let schema = metadataSchema(arrow, command);
+    let ticket = descriptor.cmd;
+    if (schema === undefined) {
+      const begun = await this.#begin(login, command);
+      schema = schemaOf(arrow, await begun.result.described());
+      const statementHandle = login.keep('result', begun);
+      ticket = commandOf('TicketStatementQuery', flightSql.TicketStatementQuery, { statementHandle });
+    }
+    return {
+      schema: schemaMessage(arrow, schema),
+      flightDescriptor: descriptor,
+      endpoint: [{ ticket: { ticket }, location: [] }],
+      totalRecords: -1n,
+      totalBytes: -1n,
+      ordered: true,
+    };
+  }
+
+  async #schema(descriptor: flight.FlightDescriptor, caller: Caller): Promise<flight.SchemaResult> {
+    const { arrow, logins } = this.#context;
+    const login = await logins.of(caller);
+    const command = commandIn(descriptor.cmd);
+    const known = metadataSchema(arrow, command);
+    if (known !== undefined) return { schema: schemaMessage(arrow, known) };
+    if (command.name !== 'CommandStatementQuery') {
+      throw new RpcError('unimplemented', `${command.name} is not supported by GetSchema`);
+    }
+    const { query, transactionId } = flightSql.CommandStatementQuery.decode(command.value);
+    const session = await login.sessionOf(transactionId);
+    const { statementId, columns } = await session.prepare(query);
+    await session.closeStatement(statementId);
+    return { schema: schemaMessage(arrow, schemaOf(arrow, columns)) };
+  }
+
+  async #get(stream: MessageStream<never, flight.FlightData>, command: Command): Promise<void> {
+    const { arrow, logins, version } = this.#context;
+    const login = await logins.of(stream);
+    if (command.name !== 'TicketStatementQuery') {
+      const isKnown = metadataSchema(arrow, command) !== undefined;
+      if (!isKnown) throw new RpcError('invalid-argument', 'the ticket is not known');
+      await sendAll(stream, metadataMessages(arrow, login, command, version));
+      return;
+    }
+    const { statementHandle } = flightSql.TicketStatementQuery.decode(command.value);
+    const fetched = login.take('result', statementHandle);
+    stream.onClose((error) => {
+      if (error !== undefined && !fetched.result.isSettled) fetched.session.interrupt();
+    });
+    try {
+      await sendAll(stream, this.#messagesOf(login, fetched));
+    } finally {
+      await fetched.result.close();
+    }
+  }
+
+  async *#messagesOf(login: FlightLogin, { session, result }: Kinds['result']): AsyncGenerator<ArrowMessage> {
+    const { arrow } = this.#context;
+    const writer = new BatchWriter(arrow, await result.described());
+    yield openingMessage(arrow, writer.schema);
+    for (let batch = await result.next(); batch !== null; batch = await result.next()) {
+      login.touch(session);
+      const message = writer.add(batch);
+      if (message !== undefined) yield message;
+    }
+    const last = writer.finish();
+    if (last !== undefined) yield last;
+  }
+
+  async #put(stream: MessageStream<flight.FlightData, flight.PutResult>): Promise<void> {
+    const messages = messagesOf(stream as unknown as MessageStream<flight.FlightData, never>);
+    const login = await this.#context.logins.of(stream);
+    const first = await messages.next();
+    const descriptor = first.done === true ? undefined : first.value.flightDescriptor;
+    if (first.done === true || descriptor === undefined)
+      throw new RpcError('invalid-argument', 'the DoPut stream has no command');
+    const command = commandIn(descriptor.cmd);
+    const count = await this.#take(login, command, startingWith(first.value, messages));
+    if (count === undefined) return;
+    const recordCount = BigInt(count);
+    stream.send({ appMetadata: encodeMessage(flightSql.DoPutUpdateResult, { recordCount }) });
+  }
+
+  /** Handles a DoPut command. Returns the number of affected rows, or undefined if it only bound parameters. */
+  async #take(
+    login: FlightLogin,
+    { name, value }: Command,
+    messages: AsyncIterable<flight.FlightData>,
+  ): Promise<number | undefined> {
+    const { arrow } = this.#context;
+    switch (name) {
+      case 'CommandStatementUpdate': {
+        const { query, transactionId } = flightSql.CommandStatementUpdate.decode(value);
+        return (await login.query(query, transactionId)).result.affectedRows();
+      }
+      case 'CommandPreparedStatementQuery':
+      case 'CommandPreparedStatementUpdate': {
+        const { preparedStatementHandle } = flightSql.CommandPreparedStatementUpdate.decode(value);
+        const statement = login.find('statement', preparedStatementHandle);
+        if (statement.parameterCount > 0) await this.#bind(statement, messages);
+        return name === 'CommandPreparedStatementQuery' ? undefined : login.execute(statement).result.affectedRows();
+      }
+      case 'CommandStatementIngest': {
+        const rows = await readArrow(arrow, messages);
+        if (rows === undefined) throw new RpcError('invalid-argument', 'the DoPut stream has no data');
+        return ingest(arrow, login, flightSql.CommandStatementIngest.decode(value), rows);
+      }
+      default:
+        throw new RpcError('unimplemented', `${name} is not supported by DoPut`);
+    }
+  }
+
+  async #bind(statement: Kinds['statement'], messages: AsyncIterable<flight.FlightData>): Promise<void> {
+    const { arrow } = this.#context;
+    const { parameterCount } = statement;
+    const sent = await readArrow(arrow, messages);
+    if (sent === undefined) return;
+    const count = sent.schema.fields.length;
+    if (count !== parameterCount) {
+      throw new RpcError('invalid-argument', `the statement has ${parameterCount} parameters, ${count} were sent`);
+    }
+    const rows: Kinds['statement']['rows'][number][] = [];
+    for await (const batch of sent.batches) {
+      if (rows.length + batch.numRows > MAX_PARAMETER_ROWS) {
+        throw new RpcError(
+          'out-of-range',
+          `more than ${MAX_PARAMETER_ROWS} parameter rows; use bulk ingestion instead`,
+        );
+      }
+      rows.push(...parameterRows(arrow, batch));
+    }
+    statement.rows = rows;
+  }
+}
+
+function fail(error: unknown): never {
+  throw asRpcError(error);
+}
+
+async function* startingWith<T>(first: T, rest: AsyncIterable<T>): AsyncGenerator<T> {
+  yield first;
+  yield* rest;
+}
+
+/** Sends messages with backpressure, and stops if the client disconnects. */
+async function sendAll(
+  stream: MessageStream<never, flight.FlightData>,
+  messages: AsyncIterable<ArrowMessage>,
+): Promise<void> {
+  let isOpen = true;
+  let wake: (() => void) | undefined;
+  stream.onClose(() => {
+    isOpen = false;
+    wake?.();
+  });
+  stream.onDrain(() => wake?.());
+  for await (const message of messages) {
+    const hasRoom = stream.send({ ...message, appMetadata: NO_BYTES });
+    if (!isOpen) return;
+    if (hasRoom) continue;
+    await new Promise<void>((resolve) => {
+      wake = resolve;
+    });
+  }
+}

@@ -1,0 +1,95 @@
+/** A SQL session whose results are fetched by later gRPC calls. Its statements run serially. */
+
+import { reportIfBug, type ValueOrPromise } from '../../../base/index.ts';
+import type { BoundParameter, PreparedStatementInfo, ResultWriter, SqlSession } from '../mysql/session-port.ts';
+import { QueryResult } from './query-result.ts';
+
+export class FlightSession {
+  readonly #session: SqlSession;
+  #last: Promise<unknown> = Promise.resolve();
+  /** The number of unfinished statements. */
+  #running = 0;
+  /** The results of unfinished statements. */
+  readonly #results = new Set<QueryResult>();
+  /** The current database. */
+  database: string | undefined;
+  inTransaction = false;
+  /** The time of last use, on the monotonic clock. */
+  usedMs: number;
+
+  constructor(session: SqlSession, database: string | undefined, nowMs: number) {
+    this.#session = session;
+    this.database = database;
+    this.usedMs = nowMs;
+  }
+
+  get isBusy(): boolean {
+    return this.#running > 0;
+  }
+
+  /** True if no statement is running, or the running one is waiting for its reader. */
+  get isIdle(): boolean {
+    return !this.isBusy || [...this.#results].some(({ isStalled }) => isStalled);
+  }
+
+  /** Starts a query. The caller must fetch or close the result. */
+  query(sql: string): QueryResult {
+    const text = Buffer.from(sql, 'utf8');
+    return this.run((writer) => this.#session.query(text, writer, { multiStatements: false }));
+  }
+
+  execute(statementId: number, rows: readonly (readonly BoundParameter[])[]): QueryResult {
+    return this.run(async (writer) => {
+      for (const values of rows) await this.#session.execute(statementId, values, writer);
+    });
+  }
+
+  run(work: (writer: ResultWriter) => ValueOrPromise<void>): QueryResult {
+    const result = new QueryResult((types) => this.#session.holdRows(types));
+    const settle = (error?: unknown): void => {
+      this.#results.delete(result);
+      result.settle(error);
+    };
+    void this.#inTurn(() => work(result)).then(() => settle(), settle);
+    this.#results.add(result);
+    return result;
+  }
+
+  prepare(sql: string): Promise<PreparedStatementInfo> {
+    return this.#inTurn(() => this.#session.prepare(Buffer.from(sql, 'utf8')));
+  }
+
+  async closeStatement(statementId: number): Promise<void> {
+    await this.#inTurn(() => this.#session.closeStatement(statementId));
+  }
+
+  /** Queues `work`. Earlier statements stop waiting for their readers and buffer their rows instead. */
+  #inTurn<T>(work: () => ValueOrPromise<T>): Promise<T> {
+    for (const result of this.#results) result.release();
+    this.#running++;
+    const done = this.#last.then(async () => {
+      try {
+        return await work();
+      } finally {
+        this.#running--;
+        for (const change of this.#session.takeStateChanges() ?? []) {
+          if (change.kind === 'schema') this.database = change.name === '' ? undefined : change.name;
+        }
+      }
+    });
+    this.#last = done.catch(reportIfBug);
+    return done;
+  }
+
+  /** Aborts the running statement with error 1317. */
+  interrupt(): void {
+    this.#session.kill('query');
+  }
+
+  async close(): Promise<void> {
+    this.#session.interrupt();
+    for (const result of this.#results) result.release();
+    await this.#last;
+    await this.#session.close();
+  }
+}

@@ -1,0 +1,37 @@
+/**
+ * The Arrow Flight SQL endpoint. It is separate from `sql/index.ts`, so that gRPC and Arrow are loaded only when it is
+ * enabled.
+ */
+
+import { type Address, type Env, type Opened, PeriodicTask } from '../../../base/index.ts';
+import { flight, GrpcServer, type RpcCertificate } from '../../../base/rpc/index.ts';
+import type { SessionFactory } from '../mysql/session-port.ts';
+import { FlightService } from './flight-service.ts';
+import { LOOK_MS } from './limits.ts';
+import { Logins } from './logins.ts';
+
+export interface FlightOptions {
+  readonly address: Address;
+  readonly sessions: SessionFactory;
+  newConnectionId(): number;
+  /** If absent, connections are not encrypted. */
+  readonly certificate?: RpcCertificate | undefined;
+  /** The server version reported to clients. */
+  readonly version: string;
+}
+
+/** Starts the server and returns its address, with the actual port. The caller closes `opened`. */
+export async function openFlightServer(env: Env, options: FlightOptions, opened: Opened): Promise<Address> {
+  const { address, sessions, certificate, version, newConnectionId } = options;
+  const arrow = await import('apache-arrow');
+  const context = { clock: env.clock, random: env.random, sessions, newConnectionId };
+  const logins = opened.add(new Logins(context, certificate !== undefined), (it) => it.close());
+  const tidying = opened.add(
+    new PeriodicTask({ timers: env.timers, intervalMs: LOOK_MS, round: () => logins.tidy() }),
+    (it) => it.close(),
+  );
+  tidying.start();
+  const server = opened.add(new GrpcServer({ security: certificate }), (it) => it.close());
+  server.add(flight.FlightServiceDefinition, new FlightService({ arrow, logins, version }).handlers);
+  return server.listen(address);
+}

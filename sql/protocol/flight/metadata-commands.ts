@@ -1,0 +1,76 @@
+/** Serves Flight SQL's metadata commands about the catalog and the server. The command itself is the ticket. */
+
+import type { Schema } from 'apache-arrow';
+import { reportIfBug } from '../../../base/index.ts';
+import { flightSql } from '../../../base/rpc/index.ts';
+import type { Batch, Datum } from '../../../engine/index.ts';
+import type { Arrow } from './arrow-columns.ts';
+import { type ArrowMessage, BatchWriter, openingMessage, schemaMessage, schemaOf } from './arrow-messages.ts';
+import { type CatalogQuery, catalogQueries } from './catalog-queries.ts';
+import type { Command } from './commands.ts';
+import type { FlightLogin } from './flight-login.ts';
+import type { FlightSession } from './flight-session.ts';
+import { sqlInfoMessage, sqlInfoSchema } from './sql-info.ts';
+
+const FACTS = 'CommandGetSqlInfo';
+
+/** Returns the result schema, or undefined if the command is not a metadata command. */
+export function metadataSchema(arrow: Arrow, { name, value }: Command): Schema | undefined {
+  if (name === FACTS) return sqlInfoSchema(arrow);
+  const query = catalogQueries[name]?.(value);
+  return query && schemaOf(arrow, query.columns);
+}
+
+export async function* metadataMessages(
+  arrow: Arrow,
+  login: FlightLogin,
+  { name, value }: Command,
+  version: string,
+): AsyncGenerator<ArrowMessage> {
+  if (name === FACTS) {
+    yield openingMessage(arrow, sqlInfoSchema(arrow));
+    yield sqlInfoMessage(arrow, version, flightSql.CommandGetSqlInfo.decode(value).info);
+    return;
+  }
+  const query = catalogQueries[name]?.(value);
+  if (query === undefined) return;
+  const writer = new BatchWriter(arrow, query.columns);
+  yield openingMessage(arrow, writer.schema);
+  const session = await login.session();
+  for await (const batch of batchesOf(arrow, session, query)) {
+    const message = writer.add(batch);
+    if (message !== undefined) yield message;
+  }
+  const last = writer.finish();
+  if (last !== undefined) yield last;
+}
+
+async function* batchesOf(arrow: Arrow, session: FlightSession, query: CatalogQuery): AsyncGenerator<Batch> {
+  const result = session.query(query.sql);
+  for (let batch = await result.next(); batch !== null; batch = await result.next()) {
+    yield query.describesTables === true ? await withSchemas(arrow, session, batch) : batch;
+  }
+}
+
+/** Appends a column with each table's Arrow schema, as `SELECT *` would return it. */
+async function withSchemas(arrow: Arrow, session: FlightSession, batch: Batch): Promise<Batch> {
+  const values: Datum[] = [];
+  for (let row = 0; row < batch.length; row++) {
+    const [, database, table] = batch.columns.map((column) => String(column.values[row]).replaceAll('`', '``'));
+    values.push(await schemaOfTable(arrow, session, `\`${database}\`.\`${table}\``));
+  }
+  const [first] = batch.columns;
+  return first === undefined ? batch : { ...batch, columns: [...batch.columns, { ...first, values }] };
+}
+
+async function schemaOfTable(arrow: Arrow, session: FlightSession, table: string): Promise<Uint8Array> {
+  try {
+    const { statementId, columns } = await session.prepare(`SELECT * FROM ${table}`);
+    await session.closeStatement(statementId);
+    return schemaMessage(arrow, schemaOf(arrow, columns));
+  } catch (error) {
+    reportIfBug(error);
+    // The table is an invalid view, or has columns that the caller may not read.
+    return schemaMessage(arrow, schemaOf(arrow, []));
+  }
+}

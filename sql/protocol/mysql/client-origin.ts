@@ -1,0 +1,93 @@
+/**
+ * Determines where a client connects from, which selects its account and appears in the process list and the logs. That
+ * is the peer of the socket, or the client that a trusted proxy names in a PROXY protocol header.
+ *
+ * As in MariaDB, the server sends its greeting without waiting for the header, and looks for one in the first bytes that
+ * it receives. As in TiDB, a trusted network must send a header unless `isHeaderOptional` is set.
+ */
+
+import { sqlErrors } from '../../../engine/index.ts';
+import { networkMatcher, parseAddress } from './ip-address.ts';
+import type { ProxyProtocolOptions } from './server-options.ts';
+import { parseProxyHeader } from './wire/proxy-header.ts';
+
+/**
+ * A loopback address behind a proxy belongs to the proxy's machine. These equivalent spellings match neither the accounts
+ * of `localhost`, `127.0.0.1` and `::1`, nor the rule that lets local clients log in without a password.
+ */
+const PROXIED_LOOPBACK: ReadonlyMap<string, string> = new Map([
+  ['127.0.0.1', '::ffff:127.0.0.1'],
+  ['::1', '0:0:0:0:0:0:0:1'],
+]);
+
+const NOTHING: Buffer = Buffer.alloc(0);
+
+/** The networks whose PROXY protocol headers are believed. */
+export class TrustedProxies {
+  readonly options: ProxyProtocolOptions;
+  readonly #networks: readonly ((address: bigint) => boolean)[];
+
+  constructor(options: ProxyProtocolOptions) {
+    this.options = options;
+    this.#networks = options.networks.map(networkMatcher);
+  }
+
+  includes(peer: string): boolean {
+    // A link-local address ends with the name of its interface.
+    const address = parseAddress(peer.replace(/%.*/, ''));
+    return address !== undefined && this.#networks.some((contains) => contains(address));
+  }
+}
+
+export class ClientOrigin {
+  readonly #peer: string;
+  /** Undefined unless the peer is a trusted proxy. */
+  readonly #proxy: ProxyProtocolOptions | undefined;
+  readonly #acceptedMs: number;
+  /** The bytes of an incomplete header. Undefined once the origin is known. */
+  #received: Buffer | undefined;
+  #host: string;
+
+  /** `address` is the peer of a TCP socket. It is undefined for a Unix socket and an in-process stream. */
+  constructor(address: string | undefined, proxies: TrustedProxies | undefined, acceptedMs: number) {
+    this.#peer = address?.replace(/^::ffff:(?=\d+\.)/, '') ?? '';
+    this.#proxy = proxies?.includes(this.#peer) === true ? proxies.options : undefined;
+    this.#acceptedMs = acceptedMs;
+    this.#received = address === undefined ? undefined : NOTHING;
+    this.#host = address === undefined || PROXIED_LOOPBACK.has(this.#peer) ? 'localhost' : this.#peer;
+  }
+
+  /** The client's address, or 'localhost' for a direct local client. It is final once `take` has returned any bytes. */
+  get host(): string {
+    return this.#host;
+  }
+
+  /** Consumes the header, and returns the part of `chunk` that belongs to the MySQL protocol. Throws SqlError 1130. */
+  take(chunk: Buffer): Buffer {
+    if (this.#received === undefined) return chunk;
+    const bytes = this.#received.length === 0 ? chunk : Buffer.concat([this.#received, chunk]);
+    const header = parseProxyHeader(bytes);
+    if (header.kind === 'incomplete') {
+      this.#received = bytes;
+      return NOTHING;
+    }
+    if (header.kind === 'absent') {
+      if (this.#proxy?.isHeaderOptional === false) throw sqlErrors.proxyHeaderRequired(this.#peer);
+      this.#received = undefined;
+      return bytes;
+    }
+    if (this.#proxy === undefined) throw sqlErrors.proxyHeaderNotAccepted(this.#peer);
+    if (header.kind === 'invalid') throw sqlErrors.proxyHeaderInvalid(this.#peer, header.reason);
+    const client = header.source ?? this.#peer;
+    this.#host = PROXIED_LOOPBACK.get(client) ?? client;
+    this.#received = undefined;
+    return bytes.subarray(header.length);
+  }
+
+  /** Returns whether a proxy has taken too long to send its header. Sending it byte by byte gains no time. */
+  isOverdue(nowMs: number): boolean {
+    if (this.#proxy === undefined || this.#received === undefined) return false;
+    if (this.#proxy.isHeaderOptional && this.#received.length === 0) return false;
+    return nowMs - this.#acceptedMs > this.#proxy.headerTimeoutMs;
+  }
+}

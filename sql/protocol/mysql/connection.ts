@@ -1,0 +1,635 @@
+/**
+ * One client connection: the greeting, TLS, authentication, and then commands in sequence.
+ *
+ * At most one command runs at a time. Packets that arrive meanwhile are buffered, and the socket is paused if too many
+ * accumulate. The responses to all commands that arrived in one socket read are sent in one write. Invalid input can
+ * affect only this connection.
+ */
+
+import { type Clock, defined, type Random, type Timers, type ValueOrPromise } from '../../../base/index.ts';
+import { SqlError, sqlErrors } from '../../../engine/index.ts';
+import { nestingTooDeep } from '../../../parser/index.ts';
+import type { DumpClient } from '../../statement/binary-log.ts';
+import { admit, checkTransport } from './auth/admission.ts';
+import type { AuthenticationExchange, Authenticator } from './auth/authenticator.ts';
+import { DEFAULT_PLUGIN } from './auth/authenticator.ts';
+import { ClientOrigin, type TrustedProxies } from './client-origin.ts';
+import { CommandDispatcher } from './command-dispatcher.ts';
+import { EventStream } from './event-stream.ts';
+import {
+  checkClientCharset,
+  type HandshakeResponse,
+  isSslRequest,
+  NONCE_BYTES,
+  readChangeUser,
+  readHandshakeResponse,
+  writeGreeting,
+} from './handshake.ts';
+import { MAX_BUFFERED_INPUT_BYTES, MAX_HANDSHAKE_PACKET_BYTES, MAX_QUEUED_OUTPUT_BYTES } from './limits.ts';
+import type { ResultCharset } from './messages/result-charset.ts';
+import { PacketResultWriter, type ResponseOutput } from './messages/result-writer.ts';
+import type { QueryStatistics } from './query-statistics.ts';
+import type {
+  ConnectionControl,
+  ConnectionIdentity,
+  SessionFactory,
+  SessionStateChange,
+  SqlSession,
+} from './session-port.ts';
+import { TLS_VERSIONS, type TlsVersion } from './tls-versions.ts';
+import type { TlsContext, Transport, TransportListener } from './transport.ts';
+import { CompressedStream } from './wire/compressed-stream.ts';
+import { Capability, Command, Status } from './wire/constants.ts';
+import { PacketBuffer } from './wire/packet-buffer.ts';
+import { PacketSplitter, type SplitResult } from './wire/packet-splitter.ts';
+import { MalformedPacketError } from './wire/payload-reader.ts';
+
+/** What a connection shares with the others of its server. */
+export interface ConnectionHost {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly timers: Timers;
+  readonly sessions: SessionFactory;
+  readonly authenticator: Authenticator;
+  readonly version: string;
+  readonly secureContext: ((versions: readonly TlsVersion[]) => ValueOrPromise<TlsContext>) | undefined;
+  readonly connectTimeoutMs: number;
+  readonly proxies: TrustedProxies | undefined;
+  /** Without SSL, which is added for each connection that may use TLS. */
+  readonly capabilities: number;
+  readonly figures: QueryStatistics;
+  statistics(): string;
+  internalError(error: unknown, connectionId: number): void;
+  /** Called after the last response. The socket may stay open until the client closes it too. */
+  finished(connection: Connection): void;
+  closed(connection: Connection): void;
+}
+
+/** The sequence number of the server's reply to the handshake response. */
+const LOGIN_REPLY_SEQUENCE = 2;
+
+type Phase = 'handshake' | 'command' | 'closing' | 'closed';
+
+export class Connection implements TransportListener, ResponseOutput, ConnectionControl {
+  readonly connectionId: number;
+  readonly out = new PacketBuffer();
+  capabilities = 0;
+  readonly #host: ConnectionHost;
+  #transport: Transport | undefined;
+  #origin: ClientOrigin | undefined;
+  #splitter = new PacketSplitter(MAX_HANDSHAKE_PACKET_BYTES);
+  #compression: CompressedStream | undefined;
+  readonly #writer: PacketResultWriter;
+  readonly #dispatcher: CommandDispatcher;
+  #phase: Phase = 'handshake';
+  #session: SqlSession | undefined;
+  #identity: ConnectionIdentity | undefined;
+  #busy = false;
+  #paused = false;
+  /** Set while a multi-packet exchange (authentication, LOCAL INFILE) waits for the client. */
+  #waiter: { readonly resolve: (packet: Buffer) => void; readonly reject: (error: Error) => void } | undefined;
+  #drainWaiters: (() => void)[] = [];
+  #closeAfterResponse = false;
+  /** The server is shutting down, so the connection closes as soon as it has no open transaction. */
+  #isLeaving = false;
+  /** Set while the client reads the binlog. Its input is then ignored. */
+  #stream: EventStream | undefined;
+  /** The monotonic time of the last packet received or response sent. */
+  #lastActivityMs: number;
+  #drainSinceMs = 0;
+  /** The arrival time of the running query, or 0 if there is none. */
+  #queryStartedMs = 0;
+
+  constructor(connectionId: number, host: ConnectionHost) {
+    this.connectionId = connectionId;
+    this.#host = host;
+    this.#lastActivityMs = host.clock.monotonicMs();
+    this.#writer = new PacketResultWriter(this);
+    this.#dispatcher = new CommandDispatcher(this, this.#writer, () => host.statistics());
+  }
+
+  /** Greets the client. */
+  start(transport: Transport): void {
+    this.#transport = transport;
+    this.#origin = new ClientOrigin(transport.remoteAddress, this.#host.proxies, this.#lastActivityMs);
+    this.#busy = true;
+    this.#authenticate().then(
+      () => this.#commandDone(),
+      (error) => this.#commandFailed(error),
+    );
+  }
+
+  /** Sends one error and closes, for a client that is refused before the handshake. */
+  refuse(transport: Transport, error: SqlError): void {
+    this.#transport = transport;
+    this.#host.figures.failed(error.errno);
+    this.#writer.error(error);
+    this.#finish();
+  }
+
+  // ---- phases -------------------------------------------------------------------------------------------------------
+
+  async #authenticate(): Promise<void> {
+    const { secureContext, sessions } = this.#host;
+    const versions = sessions.tlsVersions ?? TLS_VERSIONS;
+    const offersTls = secureContext !== undefined && versions.length > 0;
+    const capabilities = this.#host.capabilities | (offersTls ? Capability.SSL : 0);
+    const nonce = this.#newNonce();
+    writeGreeting(this.out, {
+      version: this.#host.version,
+      connectionId: this.connectionId,
+      nonce,
+      capabilities,
+      status: Status.AUTOCOMMIT,
+      plugin: DEFAULT_PLUGIN,
+    });
+    let payload = await this.#exchange();
+    if (offersTls && isSslRequest(payload)) {
+      const context = await secureContext(versions);
+      this.#transport?.startTls(context, this.#splitter.takeRest());
+      payload = await this.#receive();
+    }
+    const response = this.#readHandshake(payload, capabilities);
+    this.capabilities = response.capabilities;
+    await this.#logIn(response, nonce);
+    if ((this.capabilities & Capability.COMPRESS) !== 0) {
+      this.#flushNow();
+      this.#compression = new CompressedStream();
+      this.#splitter.checksSequence = false;
+    }
+    this.#phase = 'command';
+  }
+
+  #readHandshake(payload: Buffer, offered: number): HandshakeResponse {
+    try {
+      return readHandshakeResponse(payload, offered);
+    } catch (error) {
+      if (error instanceof MalformedPacketError) throw sqlErrors.handshakeError();
+      throw error;
+    }
+  }
+
+  /** Authenticates the account, opens its session, replacing any previous one, and sends OK. Throws SqlError. */
+  async #logIn(response: HandshakeResponse, nonce: Buffer): Promise<void> {
+    const { host } = defined(this.#origin, 'the connection has started');
+    try {
+      await this.#openSession(response, nonce, host);
+    } catch (error) {
+      const { connectionId } = this;
+      const login = { ...response, host, connectionId, tls: this.#transport?.tls ?? false };
+      if (error instanceof SqlError) this.#host.sessions.refused?.(login, error);
+      throw error;
+    }
+  }
+
+  async #openSession(response: HandshakeResponse, nonce: Buffer, host: string): Promise<void> {
+    checkTransport(this.#host.sessions, this.#transport?.isSecure === true);
+    checkClientCharset(response.collationId);
+    const account = await this.#host.sessions.findAccount(response.user, host);
+    const verdict = await this.#host.authenticator.verify(account, this.#authenticationExchange(response, nonce));
+    const tls = this.#transport?.tls ?? false;
+    const certificate = account?.certificate && this.#transport?.clientCertificate();
+    const handlesExpiredPassword = (this.capabilities & Capability.CAN_HANDLE_EXPIRED_PASSWORDS) !== 0;
+    admit(account, { ...verdict, user: response.user, host, tls, certificate, handlesExpiredPassword });
+    this.#identity = {
+      user: response.user,
+      host,
+      connectionId: this.connectionId,
+      database: response.database,
+      collationId: response.collationId,
+      attributes: response.attributes,
+      tls,
+      capabilities: response.capabilities,
+    };
+    await this.#session?.close();
+    this.#session = undefined;
+    this.#session = await this.#host.sessions.open(this.#identity, this);
+    this.#splitter.maxPacketBytes = Number(this.#session.protocolVariable('max_allowed_packet'));
+    this.#session.setMultiStatements((this.capabilities & Capability.MULTI_STATEMENTS) !== 0);
+    this.#writer.ok({ affectedRows: 0, lastInsertId: 0, warnings: 0, info: '' }, false);
+  }
+
+  #authenticationExchange(response: HandshakeResponse, nonce: Buffer): AuthenticationExchange {
+    return {
+      tls: this.#transport?.tls ?? false,
+      isUnixSocket: this.#transport?.isUnixSocket ?? false,
+      clientPlugin: response.plugin,
+      nonce,
+      response: response.authResponse,
+      newNonce: () => this.#newNonce(),
+      send: (payload) => {
+        this.out.begin();
+        this.out.bytes(payload);
+        this.out.end();
+      },
+      receive: () => this.#exchange(),
+    };
+  }
+
+  /** Returns a nonce of 7-bit bytes without NUL, as clients expect. */
+  #newNonce(): Buffer {
+    const nonce = Buffer.from(this.#host.random.bytes(NONCE_BYTES));
+    for (let i = 0; i < nonce.length; i++) nonce[i] = ((nonce[i] as number) % 126) + 1;
+    return nonce;
+  }
+
+  /** COM_CHANGE_USER, which authenticates again and opens a new session. */
+  async changeUser(payload: Buffer): Promise<void> {
+    const collationId = this.#identity?.collationId ?? 255;
+    const response = readChangeUser(payload, this.capabilities, collationId);
+    try {
+      // Naming no plugin forces an authentication switch, so the authenticator sends a fresh nonce.
+      await this.#logIn({ ...response, plugin: '' }, this.#newNonce());
+    } catch (error) {
+      this.#closeAfterResponse = true;
+      throw error;
+    }
+  }
+
+  endAfterAnswer(): void {
+    this.#closeAfterResponse = true;
+  }
+
+  streamEvents(): DumpClient {
+    this.#closeAfterResponse = true;
+    this.#stream = new EventStream(this, this.#host.timers);
+    if (this.#phase === 'closed') this.#stream.end();
+    if (this.#paused) this.#transport?.resume();
+    this.#paused = false;
+    return this.#stream;
+  }
+
+  // ---- packets in ---------------------------------------------------------------------------------------------------
+
+  onData(chunk: Buffer): void {
+    if (this.#phase === 'closed' || this.#phase === 'closing') return;
+    this.#lastActivityMs = this.#host.clock.monotonicMs();
+    if (this.#stream !== undefined) return;
+    try {
+      if (this.#phase === 'handshake') this.#pushHandshakeBytes(chunk);
+      else if (this.#compression === undefined) this.#splitter.push(chunk);
+      else for (const inner of this.#compression.decode(chunk)) this.#splitter.push(inner);
+    } catch (error) {
+      this.#fail(error);
+      return;
+    }
+    this.#pump();
+    const isWanted = !this.#busy || this.#waiter !== undefined;
+    if (!isWanted && !this.#paused && this.#splitter.bufferedBytes > MAX_BUFFERED_INPUT_BYTES) {
+      this.#paused = true;
+      this.#transport?.pause();
+    }
+  }
+
+  #pushHandshakeBytes(chunk: Buffer): void {
+    try {
+      const bytes = defined(this.#origin, 'the connection has started').take(chunk);
+      if (bytes.length > 0) this.#splitter.push(bytes);
+    } catch (error) {
+      // The client reads the error after it has responded to the greeting.
+      this.out.sequence = LOGIN_REPLY_SEQUENCE;
+      throw error;
+    }
+  }
+
+  /** Dispatches buffered packets while the connection is idle or an exchange is waiting for one. */
+  #pump(): void {
+    while (this.#waiter !== undefined || !this.#busy) {
+      if (this.#phase === 'closed' || this.#phase === 'closing') return;
+      const result = this.#splitter.next();
+      if (result === undefined) break;
+      if (result.kind !== 'packet') {
+        this.#fail(result.kind === 'broken' ? sqlErrors.netPacketsOutOfOrder() : sqlErrors.netPacketTooLarge(), result);
+        return;
+      }
+      this.out.sequence = this.#compression?.sequence ?? (result.lastSequence + 1) & 0xff;
+      if (this.#waiter !== undefined) {
+        const { resolve } = this.#waiter;
+        this.#waiter = undefined;
+        resolve(result.payload);
+        return;
+      }
+      if (result.sequence !== 0 && this.#splitter.checksSequence) {
+        this.#fail(sqlErrors.netPacketsOutOfOrder());
+        return;
+      }
+      this.#runCommand(result.payload);
+    }
+    if (!this.#busy) this.#flushNow();
+    if (this.#isLeaving) this.#leaveWhenFree();
+    // Resume reading if a waiter or the next command needs more input.
+    if (this.#paused && (!this.#busy || this.#waiter !== undefined)) {
+      this.#paused = false;
+      this.#transport?.resume();
+    }
+  }
+
+  /** Flushes the output and waits for the client's reply. */
+  async #exchange(): Promise<Buffer> {
+    this.#flushNow();
+    return this.#receive();
+  }
+
+  #receive(): Promise<Buffer> {
+    return new Promise((resolve, reject) => {
+      if (this.#phase === 'closed') {
+        reject(sqlErrors.netErrorOnWrite());
+        return;
+      }
+      this.#lastActivityMs = this.#host.clock.monotonicMs();
+      this.#waiter = { resolve, reject };
+      this.#pump();
+    });
+  }
+
+  /** Ends the wait for the client's next packet, if there is one. */
+  #stopWaiting(error: SqlError): void {
+    const waiter = this.#waiter;
+    this.#waiter = undefined;
+    waiter?.reject(error);
+  }
+
+  // ---- commands -----------------------------------------------------------------------------------------------------
+
+  #runCommand(payload: Buffer): void {
+    const session = this.#session as SqlSession;
+    if (payload[0] === Command.QUIT) {
+      this.#finish();
+      return;
+    }
+    this.#busy = true;
+    const isQuery = payload[0] === Command.QUERY || payload[0] === Command.STMT_EXECUTE;
+    this.#queryStartedMs = isQuery ? this.#lastActivityMs : 0;
+    let done: ValueOrPromise<void>;
+    try {
+      done = this.#dispatcher.run(payload, session);
+    } catch (error) {
+      this.#answerError(error);
+      this.#queryDone();
+      this.#busy = false;
+      if (this.#closeAfterResponse) this.#finish();
+      return;
+    }
+    if (done === undefined) {
+      this.#queryDone();
+      this.#busy = false;
+      if (this.#closeAfterResponse) this.#finish();
+      return;
+    }
+    done
+      .catch((error: unknown) => this.#answerError(error))
+      .then(() => this.#commandDone())
+      .catch((error: unknown) => this.#commandFailed(error));
+  }
+
+  /** Records the query's latency. A pipelined query that follows is timed from now. */
+  #queryDone(): void {
+    if (this.#queryStartedMs === 0) return;
+    this.#lastActivityMs = this.#host.clock.monotonicMs();
+    this.#host.figures.answered(this.#lastActivityMs - this.#queryStartedMs);
+    this.#queryStartedMs = 0;
+  }
+
+  #commandDone(): void {
+    this.#queryDone();
+    this.#busy = false;
+    if (this.#phase === 'closed') {
+      this.#closeSession();
+      return;
+    }
+    this.#lastActivityMs = this.#host.clock.monotonicMs();
+    if (this.#closeAfterResponse) {
+      this.#finish();
+      return;
+    }
+    this.#pump();
+  }
+
+  #commandFailed(error: unknown): void {
+    this.#busy = false;
+    this.#fail(error);
+  }
+
+  #answerError(error: unknown): void {
+    if (this.#phase === 'closed') return;
+    const answer = this.#asSqlError(error);
+    this.#host.figures.failed(answer.errno);
+    this.#writer.error(answer);
+  }
+
+  #asSqlError(error: unknown): SqlError {
+    if (error instanceof SqlError) return error;
+    if (error instanceof MalformedPacketError) return sqlErrors.malformedPacket();
+    this.#host.internalError(error, this.connectionId);
+    // Thousands of sibling subqueries give a plan of the same depth, which can overflow the stack.
+    if (error instanceof RangeError && error.message.includes('call stack')) return nestingTooDeep();
+    return sqlErrors.unknownError(error instanceof Error ? error.message : String(error));
+  }
+
+  // ---- output -------------------------------------------------------------------------------------------------------
+
+  statusFlags(): number {
+    return this.#session?.statusFlags() ?? Status.AUTOCOMMIT;
+  }
+
+  resultCharset(): ResultCharset | undefined {
+    return this.#session?.resultCharset();
+  }
+
+  describesColumns(): boolean {
+    return this.#session?.protocolVariable('resultset_metadata') !== 'NONE';
+  }
+
+  takeStateChanges(): readonly SessionStateChange[] | undefined {
+    return this.#session?.takeStateChanges();
+  }
+
+  flush(): ValueOrPromise<void> {
+    this.#flushNow();
+    const transport = this.#transport as Transport;
+    this.#checkOutputIsWanted();
+    if (transport.closed || transport.queuedBytes <= MAX_QUEUED_OUTPUT_BYTES) return undefined;
+    this.#drainSinceMs = this.#host.clock.monotonicMs();
+    return new Promise<void>((resolve) => this.#drainWaiters.push(resolve)).then(() => {
+      this.#drainSinceMs = 0;
+      this.#checkOutputIsWanted();
+    });
+  }
+
+  #checkOutputIsWanted(): void {
+    if (this.#transport?.closed === true && this.#session?.outlivesClient !== true) throw sqlErrors.netErrorOnWrite();
+  }
+
+  #flushNow(): void {
+    const { out } = this;
+    if (out.position === 0) return;
+    const transport = this.#transport as Transport;
+    if (transport.closed) {
+      out.release();
+    } else if (this.#compression !== undefined) {
+      transport.write(this.#compression.encode(out.built()));
+      out.release();
+    } else if (out.isStream) {
+      const { buffer } = out;
+      if (transport.writeLarge(out.built(), () => PacketBuffer.giveBack(buffer))) out.release();
+      else out.detach();
+    } else if (transport.write(out.buffer, out.position)) {
+      out.release();
+    } else {
+      out.detach();
+    }
+  }
+
+  onDrain(): void {
+    const waiters = this.#drainWaiters;
+    this.#drainWaiters = [];
+    for (const resolve of waiters) resolve();
+  }
+
+  // ---- ConnectionControl, used by the session ----
+
+  disconnect(): void {
+    this.#closeAfterResponse = true;
+    if (this.#stream !== undefined) {
+      this.destroy();
+      return;
+    }
+    if (!this.#busy) this.#finish();
+    else this.#stopWaiting(sqlErrors.queryInterrupted());
+  }
+
+  tlsDetails(): { readonly version: string; readonly cipher: string } | undefined {
+    return this.#transport?.tlsDetails();
+  }
+
+  /**
+   * Requests a file for LOAD DATA LOCAL, one at a time. The client replies with the file's packets and then an empty
+   * one.
+   */
+  async *requestLocalFile(name: string): AsyncGenerator<Uint8Array> {
+    if ((this.capabilities & Capability.LOCAL_FILES) === 0) throw sqlErrors.clientLocalFilesDisabled();
+    this.out.begin();
+    this.out.u8(0xfb);
+    this.out.text(name);
+    this.out.end();
+    this.#flushNow();
+    let ended = false;
+    try {
+      while (!ended) {
+        const packet = await this.#receive();
+        ended = packet.length === 0;
+        if (!ended) yield packet;
+      }
+    } finally {
+      // The client always sends the whole file, so the rest must be drained.
+      while (!ended && !this.#isEnding()) ended = (await this.#receive()).length === 0;
+    }
+  }
+
+  #isEnding(): boolean {
+    return this.#phase === 'closed' || this.#closeAfterResponse;
+  }
+
+  // ---- closing ----
+
+  /** Starts a graceful close. The client may finish its transaction, and then gets a shutdown error. */
+  leave(): void {
+    this.#isLeaving = true;
+    if (this.#stream !== undefined) this.destroy();
+    else this.#leaveWhenFree();
+  }
+
+  /** Closes if the connection is idle. A command that has partly arrived counts as started. */
+  #leaveWhenFree(): void {
+    if (this.#busy || this.#phase !== 'command' || this.#splitter.bufferedBytes > 0) return;
+    if ((this.statusFlags() & Status.IN_TRANS) !== 0) return;
+    this.out.sequence = 0;
+    this.#writer.error(sqlErrors.serverShutdown());
+    this.#finish();
+  }
+
+  /** Called by the server about once a second. */
+  checkTimeouts(nowMs: number): void {
+    const idleMs = nowMs - this.#lastActivityMs;
+    if (this.#phase === 'handshake') {
+      // While the server looks up the account, the client is not the one that is late.
+      if (this.#waiter === undefined && this.#busy) return;
+      if (idleMs > this.#host.connectTimeoutMs || this.#origin?.isOverdue(nowMs) === true) this.destroy();
+      return;
+    }
+    if (this.#drainSinceMs > 0) {
+      const limitMs = Number(this.#session?.protocolVariable('net_write_timeout') ?? 60) * 1000;
+      if (nowMs - this.#drainSinceMs > limitMs) this.destroy();
+      return;
+    }
+    if (this.#phase !== 'command') return;
+    if (this.#waiter !== undefined) {
+      if (idleMs <= Number(this.#session?.protocolVariable('net_read_timeout') ?? 30) * 1000) return;
+      this.#closeAfterResponse = true;
+      this.#stopWaiting(sqlErrors.netReadInterrupted());
+      return;
+    }
+    if (this.#busy) return;
+    const limitMs = Number(this.#session?.protocolVariable('wait_timeout') ?? 28800) * 1000;
+    if (idleMs <= limitMs) return;
+    this.out.sequence = 0;
+    this.#writer.error(sqlErrors.clientInteractionTimeout());
+    this.#finish();
+  }
+
+  /** Sends the error and closes. */
+  #fail(error: unknown, at?: SplitResult): void {
+    if (this.#phase === 'closed' || this.#phase === 'closing') {
+      if (!this.#busy) this.#closeSession();
+      return;
+    }
+    if (at !== undefined) this.out.sequence = (at.sequence + 1) & 0xff;
+    this.#answerError(error);
+    this.#finish();
+  }
+
+  /** Flushes the output, then closes. */
+  #finish(): void {
+    if (this.#phase === 'closed') return;
+    this.#phase = 'closing';
+    this.#flushNow();
+    this.#transport?.end();
+    this.#host.finished(this);
+  }
+
+  /** Closes at once. */
+  destroy(): void {
+    this.#transport?.destroy();
+  }
+
+  /** Closes at once, and interrupts even a statement that writes. */
+  abort(): void {
+    if (this.#busy) this.#session?.interrupt();
+    this.destroy();
+  }
+
+  onClose(): void {
+    if (this.#phase === 'closed') return;
+    this.#phase = 'closed';
+    this.out.release();
+    this.#stopWaiting(sqlErrors.netErrorOnWrite());
+    this.onDrain();
+    this.#stream?.end();
+    if (this.#busy) this.#session?.clientLeft();
+    else this.#closeSession();
+  }
+
+  #closeSession(): void {
+    const session = this.#session;
+    this.#session = undefined;
+    // Until now the connection has counted towards the limit, and a shutdown has waited for its statement.
+    if (this.#phase === 'closed') this.#host.closed(this);
+    if (session === undefined) return;
+    try {
+      const closed = session.close();
+      if (closed !== undefined) closed.catch((error: unknown) => this.#host.internalError(error, this.connectionId));
+    } catch (error) {
+      this.#host.internalError(error, this.connectionId);
+    }
+  }
+}

@@ -1,0 +1,87 @@
+/**
+ * Sends binlog events to a client, one packet per event, until the log ends or the client disconnects. Events from one
+ * event-loop iteration are written together.
+ */
+
+import { isPromise, recoverWith, reportIfBug, type Timers, type ValueOrPromise } from '../../../base/index.ts';
+import type { DumpClient } from '../../statement/binary-log.ts';
+import { STREAM_FLUSH_BYTES } from './limits.ts';
+import type { PacketBuffer } from './wire/packet-buffer.ts';
+
+/** What the stream needs of its connection. */
+export interface EventOutput {
+  readonly out: PacketBuffer;
+  /** Returns a promise while the client is applying backpressure. Throws once the client has disconnected. */
+  flush(): ValueOrPromise<void>;
+}
+
+export class EventStream implements DumpClient {
+  readonly #output: EventOutput;
+  readonly #timers: Pick<Timers, 'nextTurn'>;
+  #wake: (() => void) | undefined;
+  #isGone = false;
+  #isFlushDue = false;
+  /** The last write was full, so the next one starts with a large buffer. */
+  #isBusy = false;
+  /** Resolves when the client has drained the output. */
+  #behind: Promise<void> | undefined;
+
+  constructor(output: EventOutput, timers: Pick<Timers, 'nextTurn'>) {
+    this.#output = output;
+    this.#timers = timers;
+  }
+
+  get isGone(): boolean {
+    return this.#isGone;
+  }
+
+  onGone(wake: () => void): void {
+    if (this.#isGone) wake();
+    else this.#wake = wake;
+  }
+
+  send(event: Uint8Array): Promise<void> | undefined {
+    if (this.#isGone) return undefined;
+    const { out } = this.#output;
+    if (this.#isBusy && out.position === 0) out.ensureStream();
+    out.begin();
+    out.u8(0);
+    out.bytes(event);
+    out.end();
+    this.#isBusy = out.position >= STREAM_FLUSH_BYTES;
+    if (this.#isBusy) this.#flush();
+    else if (!this.#isFlushDue) {
+      this.#isFlushDue = true;
+      this.#timers.nextTurn(() => {
+        this.#isFlushDue = false;
+        this.#flush();
+      });
+    }
+    return this.#behind;
+  }
+
+  /** A write error only ends the stream. The sender detects that through `isGone`. */
+  #flush(): void {
+    if (this.#isGone) return;
+    try {
+      const done = this.#output.flush();
+      if (!isPromise(done)) return;
+      const behind = done.catch(recoverWith(() => this.end())).then(() => {
+        if (this.#behind === behind) this.#behind = undefined;
+      });
+      this.#behind = behind;
+    } catch (error) {
+      reportIfBug(error);
+      this.end();
+    }
+  }
+
+  /** Called when the client has disconnected. */
+  end(): void {
+    if (this.#isGone) return;
+    this.#isGone = true;
+    const wake = this.#wake;
+    this.#wake = undefined;
+    wake?.();
+  }
+}

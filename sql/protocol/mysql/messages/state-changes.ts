@@ -1,0 +1,49 @@
+/** Encodes the session state changes in an OK packet, for clients with CLIENT_SESSION_TRACK. */
+
+import { assertNever } from '../../../../base/index.ts';
+import type { SessionStateChange } from '../session-port.ts';
+import { PacketBuffer } from '../wire/packet-buffer.ts';
+
+const KIND = { variable: 0, schema: 1, state: 2 } as const;
+
+export function stateChangeBytes(changes: readonly SessionStateChange[]): Buffer {
+  const entries = new PacketBuffer();
+  for (const change of changes.toSorted(byKindAndName)) {
+    entries.u8(KIND[change.kind]);
+    entries.lenencBytes(dataOf(change));
+  }
+  return copyOf(entries);
+}
+
+/** Sorts changes in the order in which MySQL reports them. */
+function byKindAndName(left: SessionStateChange, right: SessionStateChange): number {
+  if (left.kind !== right.kind) return KIND[left.kind] - KIND[right.kind];
+  const [first, second] = [left, right].map((change) => ('name' in change ? change.name : ''));
+  return (first ?? '') < (second ?? '') ? -1 : 1;
+}
+
+function dataOf(change: SessionStateChange): Buffer {
+  const data = new PacketBuffer();
+  switch (change.kind) {
+    case 'variable':
+      data.lenencText(change.name);
+      data.lenencText(change.value);
+      break;
+    case 'schema':
+      data.lenencText(change.name);
+      break;
+    case 'state':
+      // The one kind whose data has no length of its own.
+      data.text('1');
+      break;
+    default:
+      assertNever(change);
+  }
+  return copyOf(data);
+}
+
+function copyOf(built: PacketBuffer): Buffer {
+  const bytes = Buffer.from(built.built());
+  built.release();
+  return bytes;
+}

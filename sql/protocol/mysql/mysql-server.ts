@@ -1,0 +1,274 @@
+/**
+ * The MySQL protocol listener. It accepts sockets, creates their connections, enforces timeouts, and closes them at
+ * shutdown.
+ */
+
+import { createServer, type Server } from 'node:net';
+import type { Duplex } from 'node:stream';
+import { createSecureContext } from 'node:tls';
+import {
+  type Address,
+  chain,
+  type Env,
+  listenOnSocket,
+  PeriodicTask,
+  type ValueOrPromise,
+  within,
+} from '../../../base/index.ts';
+import { sqlErrors } from '../../../engine/index.ts';
+import { Authenticator } from './auth/authenticator.ts';
+import { TrustedProxies } from './client-origin.ts';
+import { Connection, type ConnectionHost } from './connection.ts';
+import { QueryStatistics } from './query-statistics.ts';
+import type { MySqlServerOptions, TlsCredentials } from './server-options.ts';
+import type { SessionFactory } from './session-port.ts';
+import { TLS_VERSIONS, type TlsVersion } from './tls-versions.ts';
+import { type TlsContext, Transport } from './transport.ts';
+import { Capability } from './wire/constants.ts';
+
+const TIMEOUT_CHECK_MS = 1000;
+/** The listen backlog, which the OS may cap. A client that overflows it retries only after seconds. */
+const BACKLOG = 4096;
+const MAX_CONNECTION_ID = 0xffff_ffff;
+
+const CAPABILITIES =
+  Capability.LONG_PASSWORD |
+  Capability.FOUND_ROWS |
+  Capability.LONG_FLAG |
+  Capability.CONNECT_WITH_DB |
+  Capability.COMPRESS |
+  Capability.ODBC |
+  Capability.LOCAL_FILES |
+  Capability.IGNORE_SPACE |
+  Capability.PROTOCOL_41 |
+  Capability.INTERACTIVE |
+  Capability.IGNORE_SIGPIPE |
+  Capability.TRANSACTIONS |
+  Capability.RESERVED |
+  Capability.SECURE_CONNECTION |
+  Capability.MULTI_STATEMENTS |
+  Capability.MULTI_RESULTS |
+  Capability.PS_MULTI_RESULTS |
+  Capability.PLUGIN_AUTH |
+  Capability.CONNECT_ATTRS |
+  Capability.PLUGIN_AUTH_LENENC |
+  Capability.CAN_HANDLE_EXPIRED_PASSWORDS |
+  Capability.SESSION_TRACK |
+  Capability.DEPRECATE_EOF |
+  Capability.OPTIONAL_RESULTSET_METADATA;
+
+export class MySqlServer {
+  readonly figures = new QueryStatistics();
+  readonly #env: Env;
+  readonly #options: MySqlServerOptions;
+  readonly #listeners: Server[] = [];
+  readonly #host: ConnectionHost;
+  readonly #connections = new Set<Connection>();
+  readonly #checks: PeriodicTask;
+  #nextConnectionId = 1;
+  #accepted = 0;
+  #closing = false;
+  #closed: Promise<unknown> | undefined;
+  /** The connections that a draining server is waiting for. */
+  readonly #leaving = new Set<Connection>();
+  #allLeft: () => void = () => undefined;
+  readonly #startedMs: number;
+
+  constructor(env: Env, sessions: SessionFactory, options: MySqlServerOptions) {
+    this.#env = env;
+    this.#options = options;
+    this.#startedMs = env.clock.monotonicMs();
+    this.#checks = new PeriodicTask({
+      timers: env.timers,
+      intervalMs: TIMEOUT_CHECK_MS,
+      round: () => this.#checkTimeouts(),
+    });
+    const { tls, proxyProtocol } = options;
+    const secureContext = tls && secureContextOf(tls);
+    this.#host = {
+      clock: env.clock,
+      random: env.random,
+      timers: env.timers,
+      sessions,
+      authenticator: new Authenticator(typeof tls === 'function' ? undefined : tls?.key, options.passwordKey),
+      version: options.version,
+      secureContext,
+      connectTimeoutMs: options.connectTimeoutMs,
+      proxies: proxyProtocol && new TrustedProxies(proxyProtocol),
+      capabilities: CAPABILITIES,
+      figures: this.figures,
+      statistics: () => this.#statistics(),
+      internalError: (error, id) => options.onInternalError?.(error, id),
+      finished: (connection) => this.#left(connection),
+      closed: (connection) => {
+        this.#connections.delete(connection);
+        this.#left(connection);
+      },
+    };
+  }
+
+  /** Rejects with Node's error, such as EADDRINUSE, if the address cannot be bound. */
+  async listen(): Promise<Address> {
+    const { host, port, socketPath } = this.#options;
+    const server = this.#newListener(false);
+    await new Promise<void>((resolve, reject) => {
+      server.once('error', reject);
+      server.listen({ host, port, backlog: BACKLOG }, () => {
+        server.removeListener('error', reject);
+        resolve();
+      });
+    });
+    if (socketPath !== undefined) await this.#listenOnSocket(socketPath);
+    this.watchTimeouts();
+    const address = server.address();
+    return { host, port: typeof address === 'object' && address !== null ? address.port : port };
+  }
+
+  async #listenOnSocket(path: string): Promise<void> {
+    try {
+      await listenOnSocket(this.#newListener(true), { path, backlog: BACKLOG, readableAll: true, writableAll: true });
+    } catch (error) {
+      await this.close();
+      throw error;
+    }
+  }
+
+  #newListener(isUnixSocket: boolean): Server {
+    const server = createServer({ noDelay: true }, (socket) => {
+      // libuv accepts one client per event-loop iteration, and thousands may be waiting.
+      this.#env.timers.scheduler.skipNextSlice();
+      this.accept(socket, isUnixSocket);
+    });
+    this.#listeners.push(server);
+    return server;
+  }
+
+  /** Starts enforcing timeouts such as wait_timeout. `listen` calls it. */
+  watchTimeouts(): void {
+    this.#checks.start();
+  }
+
+  get connectionCount(): number {
+    return this.#connections.size;
+  }
+
+  /** The smaller of max_connections and the process's own limit. */
+  get connectionLimit(): number {
+    const { maxConnections = Number.POSITIVE_INFINITY } = this.#host.sessions;
+    return Math.min(maxConnections, this.#options.maxConnections);
+  }
+
+  /** Connections accepted since the start: the status variable Connections. */
+  get acceptedCount(): number {
+    return this.#accepted;
+  }
+
+  /** Drops a connection without a response, like a network failure. Returns false if it does not exist. */
+  cut(connectionId: number): boolean {
+    const connection = [...this.#connections].find((open) => open.connectionId === connectionId);
+    connection?.destroy();
+    return connection !== undefined;
+  }
+
+  /**
+   * Stops accepting connections, and closes existing ones between transactions. Resolves when none is left, or after
+   * `limitMs`.
+   */
+  async drain(limitMs: number): Promise<void> {
+    void this.#stopListening();
+    for (const connection of this.#connections) this.#leaving.add(connection);
+    const isEmpty = new Promise<void>((resolve) => {
+      this.#allLeft = resolve;
+    });
+    for (const connection of this.#leaving) connection.leave();
+    if (this.#leaving.size > 0) await within(this.#env.timers, limitMs, isEmpty);
+  }
+
+  #left(connection: Connection): void {
+    if (this.#leaving.delete(connection) && this.#leaving.size === 0) this.#allLeft();
+  }
+
+  /** Stops accepting and cuts all connections. */
+  async close(): Promise<void> {
+    this.#checks.close();
+    const closed = this.#stopListening();
+    for (const connection of this.#connections) connection.abort();
+    await closed;
+  }
+
+  /** Resolves when the last connection is closed. */
+  #stopListening(): Promise<unknown> {
+    this.#closing = true;
+    this.#closed ??= Promise.all(this.#listeners.map((server) => new Promise((resolve) => server.close(resolve))));
+    return this.#closed;
+  }
+
+  /** Serves a client on a stream, which may come from another listener or from this process. */
+  accept(socket: Duplex, isUnixSocket = false): void {
+    const connection = new Connection(this.newConnectionId(), this.#host);
+    const transport = new Transport(socket, connection, isUnixSocket);
+    this.#accepted++;
+    if (this.#closing) {
+      socket.destroy();
+      return;
+    }
+    if (this.#connections.size >= this.connectionLimit) {
+      connection.refuse(transport, sqlErrors.conCountError());
+      return;
+    }
+    this.#connections.add(connection);
+    connection.start(transport);
+  }
+
+  /** Allocates a unique connection id for a client of any protocol. */
+  newConnectionId(): number {
+    const unique = this.#host.sessions.newConnectionId;
+    if (unique !== undefined) return unique();
+    const id = this.#nextConnectionId;
+    this.#nextConnectionId = id >= MAX_CONNECTION_ID ? 1 : id + 1;
+    return id;
+  }
+
+  #checkTimeouts(): void {
+    const nowMs = this.#env.clock.monotonicMs();
+    for (const connection of this.#connections) connection.checkTimeouts(nowMs);
+  }
+
+  #statistics(): string {
+    const uptime = Math.max(1, Math.floor((this.#env.clock.monotonicMs() - this.#startedMs) / 1000));
+    const { questions = 0, slowQueries = 0 } = this.#host.sessions.status ?? {};
+    return `Uptime: ${uptime}  Threads: ${this.#connections.size}  Questions: ${questions}  Slow queries: ${slowQueries}  Opens: 0  Flush tables: 1  Open tables: 0  Queries per second avg: ${(questions / uptime).toFixed(3)}`;
+  }
+}
+
+/** Keeps one context for each list of protocol versions. */
+function secureContextOf(
+  tls: NonNullable<MySqlServerOptions['tls']>,
+): (versions: readonly TlsVersion[]) => ValueOrPromise<TlsContext> {
+  const contexts = new Map<string, TlsContext>();
+  const make = (credentials: TlsCredentials, versions: readonly TlsVersion[]): TlsContext => {
+    const context = makeSecureContext(credentials, versions);
+    contexts.set(versions.join(), context);
+    return context;
+  };
+  // Credentials that are given directly are validated now.
+  if (typeof tls !== 'function') make(tls, TLS_VERSIONS);
+  return (versions) =>
+    contexts.get(versions.join()) ??
+    chain(typeof tls === 'function' ? tls() : tls, (credentials) => make(credentials, versions));
+}
+
+function makeSecureContext(
+  { key, certificate, authority }: TlsCredentials,
+  versions: readonly TlsVersion[],
+): TlsContext {
+  const options = {
+    key,
+    cert: certificate,
+    minVersion: versions[0],
+    maxVersion: versions.at(-1),
+    // Without a session id context, OpenSSL refuses to resume a session in which a client certificate was requested.
+    ...(authority === undefined ? {} : { ca: authority, sessionIdContext: 'shoal' }),
+  };
+  return { secureContext: createSecureContext(options), options, requestCert: authority !== undefined };
+}

@@ -1,0 +1,196 @@
+/**
+ * Handles the COM_STMT_* commands of prepared statements, and keeps their protocol state, such as parameter types and
+ * long data.
+ */
+
+import { chain, defined, type ValueOrPromise } from '../../../base/index.ts';
+import { forEachSequentially, type SqlError, sqlErrors } from '../../../engine/index.ts';
+import type { CommandConnection } from './command-dispatcher.ts';
+import { MAX_STATEMENTS_PER_CONNECTION } from './limits.ts';
+import { type ParameterTypes, readParameters } from './messages/bound-parameters.ts';
+import { type Cursor, CursorWriter } from './messages/cursor.ts';
+import { parameterColumns } from './messages/parameter-columns.ts';
+import type { PacketResultWriter } from './messages/result-writer.ts';
+import type { BoundParameter, PreparedStatementInfo, SqlSession } from './session-port.ts';
+import { Capability, Status } from './wire/constants.ts';
+import { PayloadReader } from './wire/payload-reader.ts';
+
+interface Statement {
+  readonly parameterCount: number;
+  /** As of the last execution that sent them. */
+  types: ParameterTypes | undefined;
+  longData: Map<number, Buffer[]> | undefined;
+  longDataBytes: number;
+  /** An error in the long data. The next execution reports it, because COM_STMT_SEND_LONG_DATA has no response. */
+  longDataError: SqlError | undefined;
+  cursor: Cursor | undefined;
+}
+
+const CURSOR_READ_ONLY = 0x01;
+
+/** The name of the MySQL function that appears in these error messages. */
+const PRECHECK = 'mysql_stmt_precheck';
+
+export class StatementCommands {
+  readonly #connection: CommandConnection;
+  readonly #writer: PacketResultWriter;
+  readonly #statements = new Map<number, Statement>();
+
+  constructor(connection: CommandConnection, writer: PacketResultWriter) {
+    this.#connection = connection;
+    this.#writer = writer;
+  }
+
+  clear(): ValueOrPromise<void> {
+    const statements = [...this.#statements.values()];
+    this.#statements.clear();
+    return forEachSequentially(statements, closeCursor);
+  }
+
+  prepare(payload: Buffer, session: SqlSession): ValueOrPromise<void> {
+    if (this.#statements.size >= MAX_STATEMENTS_PER_CONNECTION) {
+      throw sqlErrors.maxPreparedStmtCountReached(MAX_STATEMENTS_PER_CONNECTION);
+    }
+    return chain(session.prepare(payload.subarray(1)), (info) => this.#answerPrepared(info));
+  }
+
+  #answerPrepared(info: PreparedStatementInfo): void {
+    const parameterCount = info.parameterTypes.length;
+    this.#statements.set(info.statementId, {
+      parameterCount,
+      types: undefined,
+      longData: undefined,
+      longDataBytes: 0,
+      longDataError: undefined,
+      cursor: undefined,
+    });
+    const { out } = this.#connection;
+    out.begin();
+    out.u8(0);
+    out.u32(info.statementId);
+    out.u16(info.columns.length);
+    out.u16(parameterCount);
+    out.u8(0);
+    out.u16(Math.min(info.warnings, 0xffff));
+    this.#writer.metadataFlag();
+    out.end();
+    if (parameterCount > 0) this.#writer.definitions(parameterColumns(info.parameterTypes));
+    if (info.columns.length > 0) this.#writer.definitions(info.columns);
+  }
+
+  #statement(id: number): Statement {
+    const statement = this.#statements.get(id);
+    if (statement === undefined) throw sqlErrors.unknownStatementHandler(String(id), PRECHECK);
+    return statement;
+  }
+
+  execute(payload: Buffer, session: SqlSession): ValueOrPromise<void> {
+    const reader = new PayloadReader(payload, 1);
+    const id = reader.u32();
+    const statement = this.#statement(id);
+    const flags = reader.u8();
+    reader.skip(4);
+    const { longData, longDataError } = statement;
+    forgetLongData(statement);
+    const closed = closeCursor(statement);
+    if (longDataError !== undefined) throw longDataError;
+    const bound = readParameters(reader, statement.parameterCount, statement.types, longData, session.clientCharset());
+    statement.types = bound.types;
+    return chain(closed, () => {
+      if ((flags & CURSOR_READ_ONLY) !== 0) return this.#executeForCursor(statement, id, bound.values, session);
+      this.#writer.begin('binary');
+      return session.execute(id, bound.values, this.#writer);
+    });
+  }
+
+  async #executeForCursor(
+    statement: Statement,
+    id: number,
+    values: readonly BoundParameter[],
+    session: SqlSession,
+  ): Promise<void> {
+    const cursorWriter = new CursorWriter(this.#connection.resultCharset(), session);
+    try {
+      await session.execute(id, values, cursorWriter);
+    } catch (error) {
+      await cursorWriter.abandon();
+      throw error;
+    }
+    this.#openCursor(statement, cursorWriter);
+  }
+
+  #openCursor(statement: Statement, cursorWriter: CursorWriter): void {
+    if (cursorWriter.resultColumns === undefined) {
+      this.#writer.ok(defined(cursorWriter.okResult, 'the execution returned neither rows nor OK'), false);
+      return;
+    }
+    statement.cursor = cursorWriter.finish();
+    this.#writer.writeDefinitions(cursorWriter.resultColumns, Status.CURSOR_EXISTS);
+    if ((this.#connection.capabilities & Capability.DEPRECATE_EOF) !== 0) {
+      this.#writer.endWith(cursorWriter.warnings, Status.CURSOR_EXISTS);
+    }
+  }
+
+  fetch(payload: Buffer): ValueOrPromise<void> {
+    const reader = new PayloadReader(payload, 1);
+    const id = reader.u32();
+    const count = reader.u32();
+    const statement = this.#statement(id);
+    const { cursor } = statement;
+    if (cursor === undefined) throw sqlErrors.statementHasNoOpenCursor(id);
+    return chain(cursor.fetch(count, this.#connection.out), () =>
+      chain(cursor.exhausted ? closeCursor(statement) : undefined, () =>
+        this.#writer.endWith(0, cursor.exhausted ? Status.LAST_ROW_SENT : Status.CURSOR_EXISTS),
+      ),
+    );
+  }
+
+  close(payload: Buffer, session: SqlSession): ValueOrPromise<void> {
+    const id = new PayloadReader(payload, 1).u32();
+    const statement = this.#statements.get(id);
+    if (statement === undefined) return;
+    this.#statements.delete(id);
+    session.closeStatement(id);
+    return closeCursor(statement);
+  }
+
+  reset(payload: Buffer): ValueOrPromise<void> {
+    const statement = this.#statement(new PayloadReader(payload, 1).u32());
+    forgetLongData(statement);
+    return chain(closeCursor(statement), () =>
+      this.#writer.ok({ affectedRows: 0, lastInsertId: 0, warnings: 0, info: '' }, false),
+    );
+  }
+
+  /** This command has no response, so its errors are reported when the statement is executed. */
+  sendLongData(payload: Buffer, session: SqlSession): void {
+    const reader = new PayloadReader(payload, 1);
+    const statement = this.#statements.get(reader.u32());
+    const parameter = reader.u16();
+    if (statement === undefined) return;
+    if (parameter >= statement.parameterCount) statement.longDataError = sqlErrors.wrongArguments(PRECHECK);
+    const data = reader.rest();
+    statement.longDataBytes += data.length;
+    if (statement.longDataBytes > Number(session.protocolVariable('max_allowed_packet'))) {
+      statement.longDataError = sqlErrors.netPacketTooLarge();
+      statement.longData = undefined;
+    }
+    if (statement.longDataError !== undefined) return;
+    statement.longData ??= new Map();
+    const parts = statement.longData.get(parameter);
+    if (parts === undefined) statement.longData.set(parameter, [data]);
+    else parts.push(data);
+  }
+}
+
+function forgetLongData(statement: Statement): void {
+  statement.longData = undefined;
+  statement.longDataBytes = 0;
+  statement.longDataError = undefined;
+}
+
+function closeCursor(statement: Statement): ValueOrPromise<void> {
+  const { cursor } = statement;
+  statement.cursor = undefined;
+  return cursor?.close();
+}

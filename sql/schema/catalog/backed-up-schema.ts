@@ -1,0 +1,176 @@
+/**
+ * The schema in a backup, for BACKUP and RESTORE of single databases and tables: which keys such a backup needs, and
+ * the definitions that a backup's keys describe.
+ */
+
+import { type Key, type KeyRange, type KvPair, nextKey } from '../../../base/index.ts';
+import { identityOf, indexRanges, recordRanges, type TableInfo, tableRanges } from '../../../engine/index.ts';
+import type { Reader } from '../../../tikv-lite/index.ts';
+import type { ObjectName } from '../../statement/backups.ts';
+import { decodeProgram, programKey as nameKey, type ProgramInfo } from '../../statement/program-info.ts';
+import type { SchemaEdit } from './catalog.ts';
+import type { CatalogDatabase } from './catalog-snapshot.ts';
+import { decodeJob } from './ddl-job.ts';
+import { parseCounter } from './id-allocator.ts';
+import { decodeDatabase, decodeTable } from './meta-json.ts';
+import {
+  autoIncrementKey,
+  databaseContents,
+  databaseKey,
+  databasesRange,
+  definitionOf,
+  nextGlobalIdKey,
+  openCounterKey,
+  openCounters,
+  policiesRange,
+  programKey,
+  programsRange,
+  rowIdKey,
+  runningJobKey,
+  runningJobs,
+  tableKey,
+} from './meta-keys.ts';
+import { readDatabases } from './schema-loader.ts';
+
+function rangeOfKey(key: Key): KeyRange {
+  return { start: key, end: nextKey(key) };
+}
+
+function isWithin(key: Key, { start, end }: KeyRange): boolean {
+  return key >= start && (end === undefined || key < end);
+}
+
+/** Sorts ranges that are either disjoint or equal, and removes the duplicates. */
+function inKeyOrder(ranges: readonly KeyRange[]): readonly KeyRange[] {
+  const distinct = new Map(ranges.map((range) => [range.start, range]));
+  return [...distinct.values()].sort((left, right) => (left.start < right.start ? -1 : 1));
+}
+
+/** The keys that `BackedUpSchema` reads, in key order. */
+export const definitionRanges = inKeyOrder([
+  rangeOfKey(nextGlobalIdKey),
+  databasesRange,
+  databaseContents,
+  programsRange,
+  policiesRange,
+  runningJobs,
+  openCounters,
+]);
+
+/** Returns the ranges of a table's rows and of the entries of its indexes, in key order. */
+export function dataRanges(table: TableInfo): readonly KeyRange[] {
+  return inKeyOrder([...recordRanges(table), ...table.indexes.flatMap(({ id }) => indexRanges(table, id))]);
+}
+
+function counterKeys({ databaseId, id }: TableInfo): readonly Key[] {
+  const counter = autoIncrementKey(databaseId, id);
+  return [rowIdKey(databaseId, id), counter, openCounterKey(counter)];
+}
+
+/** The contents of a database, or one table with its triggers. */
+export interface Selection {
+  readonly database: CatalogDatabase['info'];
+  readonly tables: readonly TableInfo[];
+  readonly programs: readonly ProgramInfo[];
+}
+
+/** Returns undefined if the object does not exist. */
+export function select(databases: ReadonlyMap<string, CatalogDatabase>, name: ObjectName): Selection | undefined {
+  const found = databases.get(name.database);
+  if (found === undefined) return undefined;
+  const programs = [...(found.programs?.values() ?? [])];
+  if (name.table === undefined) return { database: found.info, tables: [...found.tables.values()], programs };
+  const table = found.tables.get(name.table);
+  if (table === undefined) return undefined;
+  const triggers = programs.filter(({ trigger }) => trigger?.table === identityOf(table));
+  return { database: found.info, tables: [table], programs: triggers };
+}
+
+/** Returns the keys that a backup of the objects contains, in key order, or undefined if one of them does not exist. */
+export async function rangesOfObjects(
+  reader: Reader,
+  objects: readonly ObjectName[],
+): Promise<readonly KeyRange[] | undefined> {
+  const databases = await readDatabases(reader);
+  const ranges = [rangeOfKey(nextGlobalIdKey), policiesRange];
+  for (const name of objects) {
+    const selection = select(databases, name);
+    if (selection === undefined) return undefined;
+    ranges.push(rangeOfKey(databaseKey(selection.database.id)));
+    for (const { id } of selection.programs) ranges.push(rangeOfKey(programKey(id)));
+    for (const table of selection.tables) {
+      const job = table.job === undefined ? [] : [runningJobKey(table.job)];
+      ranges.push(...[tableKey(table.databaseId, table.id), ...counterKeys(table), ...job].map(rangeOfKey));
+      ranges.push(...tableRanges(table));
+    }
+  }
+  return inKeyOrder(ranges);
+}
+
+export class BackedUpSchema {
+  /** Schema changes that were in progress are rolled back in these definitions. */
+  readonly databases = new Map<string, CatalogDatabase>();
+  readonly #values: ReadonlyMap<Key, Uint8Array>;
+
+  /** `pairs` are the backup's keys in `definitionRanges`. */
+  constructor(pairs: readonly KvPair[]) {
+    this.#values = new Map(pairs.map(({ key, value }) => [key, value]));
+    const within = (range: KeyRange): readonly KvPair[] => pairs.filter(({ key }) => isWithin(key, range));
+    const byId = new Map(
+      within(databasesRange).map(({ value }) => {
+        const info = decodeDatabase(value);
+        const database = { info, tables: new Map<string, TableInfo>(), programs: new Map<string, ProgramInfo>() };
+        this.databases.set(info.name, database);
+        return [info.id as number, database];
+      }),
+    );
+    for (const { key, value } of within(databaseContents)) {
+      const definition = definitionOf(key);
+      const owner = definition?.kind === 'table' ? byId.get(definition.databaseId) : undefined;
+      const table = owner && this.#settled(decodeTable(owner.info.id, value));
+      if (table !== undefined) owner?.tables.set(table.name, table);
+    }
+    for (const { value } of within(programsRange)) {
+      const program = decodeProgram(value);
+      byId.get(program.databaseId)?.programs.set(nameKey(program.kind, program.name), program);
+    }
+  }
+
+  get(key: Key): Uint8Array | undefined {
+    return this.#values.get(key);
+  }
+
+  #settled(table: TableInfo): TableInfo {
+    const job = table.job === undefined ? undefined : this.get(runningJobKey(table.job));
+    const stored = job && decodeJob(job).work?.before;
+    const before = stored === undefined ? table : decodeTable(table.databaseId, Buffer.from(JSON.stringify(stored)));
+    return {
+      ...before,
+      indexes: before.indexes.filter(({ state }) => state === 'public'),
+      // Rows may already have values under the ids of new columns.
+      nextColumnId: table.nextColumnId,
+      nextIndexId: table.nextIndexId,
+      job: undefined,
+      notesId: undefined,
+      filledFrom: undefined,
+    };
+  }
+
+  /** Adds all definitions, with their ids, to the schema of a new store. */
+  putInto(schema: SchemaEdit): void {
+    const { transaction } = schema;
+    schema.skipIds(parseCounter(this.get(nextGlobalIdKey)));
+    for (const [key, value] of this.#values) if (isWithin(key, policiesRange)) transaction.put(key, value);
+    for (const { info, tables, programs } of this.databases.values()) {
+      schema.putDatabase(info);
+      for (const program of programs?.values() ?? []) schema.putProgram(info, program);
+      for (const table of tables.values()) {
+        schema.putTable(info, table);
+        for (const key of counterKeys(table)) {
+          const value = this.get(key);
+          if (value !== undefined) transaction.put(key, value);
+        }
+      }
+    }
+  }
+}

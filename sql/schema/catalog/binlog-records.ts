@@ -1,0 +1,328 @@
+/**
+ * The KV records that the binlog is generated from, in addition to the row changes: where the log starts, its settings,
+ * and extra information about single transactions (`BinlogNote`). They are committed like rows, so their commit
+ * timestamps order them among the logged transactions.
+ */
+
+import { encodeUint64, type Key, type KeyRange, keyOf, prefixRange, type Ts } from '../../../base/index.ts';
+import type { StatementOrder, Transaction } from '../../../tikv-lite/index.ts';
+import type { ChangeNotes, NotedSession, StatementNote, TransactionNote } from '../../statement/binlog-metadata.ts';
+import type { ReplicatedStep } from '../../statement/replica-progress.ts';
+import type { TransactionWriter } from './metadata-transaction.ts';
+import { beginStep, finishStep } from './replica-progress.ts';
+
+/** Holds a `BinlogStart`. */
+export const binlogStartKey: Key = keyOf('mshoal:binlog:start');
+/** Holds the `BinlogSettings`, which apply from their commit onwards. */
+export const binlogSettingsKey: Key = keyOf('mshoal:binlog:settings');
+/** Each commit to this key starts a new binlog file (FLUSH BINARY LOGS). */
+export const binlogRotationKey: Key = keyOf('mshoal:binlog:rotation');
+
+export interface BinlogStart {
+  /** The source UUID of the GTIDs that Shoal assigns. */
+  readonly uuid: string;
+  /**
+   * The log contains everything committed after this timestamp. It is the start_ts, in decimal, of the transaction that
+   * wrote this record.
+   */
+  readonly after: string;
+  /** The number of GTIDs that represent data older than the log, or 0 if there is none. */
+  readonly purged: number;
+  /** The number of the first file. RESET BINARY LOGS writes a new start record. */
+  readonly firstFile: number;
+  /**
+   * The change feed had no subscriber for a while, so this log ends with its current files and a new one starts after
+   * it.
+   */
+  readonly hasEnded?: boolean | undefined;
+  /** GTIDs from other sources that predate the log. */
+  readonly adopted?: string | undefined;
+  /** The settings in effect at the start. Absent in logs written by earlier versions. */
+  readonly settings?: BinlogSettings | undefined;
+}
+
+export const DEFAULT_EXPIRY_SECONDS = 2_592_000;
+export const DEFAULT_SLOT_BYTES = 107_374_182_400;
+
+/** An additional binlog, for readers that need another event format or a subset of the tables. */
+export interface SideLog {
+  /** The base name of its files. */
+  readonly name: string;
+  readonly start: BinlogStart;
+  /** The tables are divided into `count` shards, and this log has the rows of shard `index`. */
+  readonly part?: { readonly index: number; readonly count: number } | undefined;
+  /** The source UUID of the GTIDs that all shards share. */
+  readonly syncUuid?: string | undefined;
+}
+
+/** The name of the side log in MariaDB's format. */
+export const MARIADB_LOG = 'mariadb';
+
+export interface BinlogSettings {
+  readonly serverId: number;
+  /** As FORMAT_DESCRIPTION announces it. */
+  readonly serverVersion: string;
+  readonly maxFileBytes: number;
+  readonly rowMetadata: 'minimal' | 'full';
+  /**
+   * Files are deleted this long after their last write. 0 means never, and the default is MySQL's 30 days. The contents
+   * of the log do not depend on it.
+   */
+  readonly expireSeconds?: number | undefined;
+  /** GTIDs of transactions restored from a dump (SET GLOBAL gtid_purged). The log treats them as executed. */
+  readonly adopted?: string | undefined;
+  /** binlog_expire_logs_auto_purge is OFF. */
+  readonly keepsExpired?: boolean | undefined;
+  /** The comma-separated accounts that have a replication slot. See `binlog-slots.ts`. */
+  readonly slots?: string | undefined;
+  /** The maximum size of the otherwise expired files that one slot may retain. */
+  readonly slotMaxBytes?: number | undefined;
+  /** The value of `binlog_replica_selections`. */
+  readonly replicaSelections?: string | undefined;
+  readonly sides?: readonly SideLog[] | undefined;
+  /** The event format version, which every binlog writer must support. See `EVENT_FORMAT`. */
+  readonly eventFormat?: number | undefined;
+}
+
+/**
+ * The current event format version. Each version brings more events in line with MySQL 9.7:
+ * - Absent (logs of earlier versions): BEGIN is the same for all sessions, CREATE TABLE … SELECT is two transactions,
+ *   and XA transactions are logged as ordinary ones.
+ * - 2: events match MySQL's, apart from the cases below.
+ * - 3: stored programs.
+ * - 4: rows of partitioned tables.
+ * - 5: partial row images, and XA transactions that are rolled back after XA PREPARE.
+ * - 6: DDL is logged in its `LoggedForm`, and non-transactional tables get separate statements.
+ * - 7: one commit may hold several replicated transactions, and replicated DDL keeps its text and server id. Objects
+ *   that FLASHBACK or RESTORE brings back are logged with their rows.
+ * - 8: cascaded changes are recorded, rows are logged with the time zone on which they depend, and no row image is empty.
+ *   GTIDs may have tags.
+ */
+export const EVENT_FORMAT = 8;
+/** From this format on, GTIDs may have tags. */
+export const TAG_FORMAT = 8;
+/** From this format on, every gateway writes `CascadeNote`s, and the log relies on them. */
+export const CASCADE_FORMAT = 8;
+/** From this format on, a TABLE_MAP says whether its table has a generated invisible primary key. */
+export const GENERATED_KEY_FORMAT = 8;
+/** From this format on, the log has `ZoneNote`s, the time zone of replicated DDL, and the stopword setting. */
+export const ZONE_FORMAT = 8;
+/** From this format on, the log covers the commits of replication channels. */
+export const CHANNEL_FORMAT = 7;
+/** From this format on, `DefinitionNote` and `RowsNote` are logged. */
+export const RECOVERY_FORMAT = 7;
+/** From this format on, statements are normalized for MySQL replicas. */
+export const REPLICA_FORMAT = 6;
+/** From this format on, the log records which columns a statement writes. */
+export const WRITES_FORMAT = 5;
+export const PARTITION_FORMAT = 4;
+/** From this format on, the log covers stored programs. */
+export const PROGRAM_FORMAT = 3;
+/** From this format on, events that do not involve stored programs match MySQL's. */
+export const EXACT_FORMAT = 2;
+
+/** Encodes either record as JSON. */
+export function encodeBinlogRecord(record: BinlogStart | BinlogSettings): Uint8Array {
+  return Buffer.from(JSON.stringify(record));
+}
+
+export function decodeBinlogStart(value: Uint8Array): BinlogStart {
+  return JSON.parse(Buffer.from(value).toString()) as BinlogStart;
+}
+
+export function decodeBinlogSettings(value: Uint8Array): BinlogSettings {
+  return JSON.parse(Buffer.from(value).toString()) as BinlogSettings;
+}
+
+const NOTES = 'mshoal:binlog:notes:';
+/** The key range of the metadata records of all transactions. */
+export const binlogNotes: KeyRange = prefixRange(keyOf(NOTES));
+const TS_BYTES = 8;
+/** The key tag of row images. Other records use the first letter of their kind. */
+const IMAGE = 'i';
+
+/**
+ * A metadata record with information that the binlog needs and the changed rows lack. It is committed with the
+ * transaction and deleted after the binlog has read it. Its `order` positions it among the row changes: a statement's
+ * record has the statement's first order, and a record for the whole transaction has 0.
+ */
+export type BinlogNote =
+  /**
+   * The intermediate row image after the change at `order`. It is needed when the transaction changes the same key
+   * again.
+   */
+  | { readonly kind: 'image'; readonly key: Key; readonly value: Uint8Array | undefined }
+  | StatementNote
+  | TextNote
+  | SessionNote
+  | XaNote
+  | DefinitionNote
+  | RowsNote
+  | CascadeNote
+  | ZoneNote
+  | TransactionNote;
+
+/** Foreign key actions made the changes from this record's order up to and including `lastOrder`. */
+export interface CascadeNote {
+  readonly kind: 'cascade';
+  readonly lastOrder: StatementOrder;
+}
+
+/** The statement changes a table whose generated columns, indexes or checks depend on this value of @@time_zone. */
+export interface ZoneNote {
+  readonly kind: 'zone';
+  readonly name: string;
+}
+
+/**
+ * The session's settings, if they are not interned (`interned-settings.ts`). Written with the transaction's first change.
+ */
+export interface SessionNote {
+  readonly kind: 'begin';
+  readonly settings: NotedSession['settings'];
+}
+
+/** Marks an XA transaction. */
+export interface XaNote {
+  readonly kind: 'xa';
+  /** One character per byte. */
+  readonly gtrid: string;
+  readonly bqual: string;
+  readonly formatId: number;
+  readonly isOnePhase: boolean;
+  /**
+   * It was rolled back after XA PREPARE. Its changes are described by images alone, and those of order 0 are the
+   * original values.
+   */
+  readonly isRolledBack?: boolean | undefined;
+  /** The session's settings when the transaction ended. */
+  readonly settings: NotedSession['settings'];
+  /** The GTID_NEXT of the commit or rollback, if it differs from that of the prepare. */
+  readonly endedAs?: string | undefined;
+  /** Absent if the transaction was prepared by a version that wrote no `CascadeNote`s. */
+  readonly recordsCascades?: boolean | undefined;
+}
+
+/** A statement that is logged as SQL text, such as SAVEPOINT, account management, ANALYZE and FLUSH. */
+export interface TextNote {
+  readonly kind: 'query';
+  readonly text: string;
+  readonly database: string | undefined;
+  /** Session variables, in the same form as in `DdlJob`. */
+  readonly variables?: Readonly<Record<string, string | number | null>> | undefined;
+  readonly connectionId?: number | undefined;
+  /** The statement creates a table that the same transaction fills (CREATE TABLE … SELECT). */
+  readonly opensTransaction?: boolean | undefined;
+}
+
+/** A statement that a replica needs for an object that the transaction recovers, usually its CREATE statement. */
+export interface DefinitionNote {
+  readonly kind: 'definition';
+  readonly text: string;
+  /** The default database. */
+  readonly database: string;
+  /** The name of the table, if the statement is about one. */
+  readonly table?: string | undefined;
+  /** Session variables, in the same form as in `DdlJob`. */
+  readonly variables: Readonly<Record<string, string | number | null>>;
+  readonly connectionId: number;
+}
+
+/** Stands for all rows that a recovered table has at the commit. They are logged as inserts. */
+export interface RowsNote {
+  readonly kind: 'rows';
+  readonly tableId: number;
+}
+
+export interface PlacedNote {
+  readonly startTs: Ts;
+  readonly order: StatementOrder;
+}
+
+/**
+ * Returns a record's key. Records at the same position are distinguished by `kind`, and images also by their row key.
+ */
+export function binlogNoteKey({ startTs, order }: PlacedNote, note: BinlogNote): Key {
+  const name = note.kind === 'image' ? `${IMAGE}${note.key}` : (note.kind[0] as string);
+  return `${NOTES}${encodeUint64(startTs)}${encodeUint64(BigInt(order))}${name}` as Key;
+}
+
+export function writeBinlogNote(transaction: Transaction, order: StatementOrder, note: BinlogNote): void {
+  transaction.put(binlogNoteKey({ startTs: transaction.startTs, order }, note), encodeBinlogNote(note));
+}
+
+/**
+ * Returns a function that logs `text` as the only content of a transaction, or undefined if there is nothing to write.
+ * For a replicated statement, the function also moves the channel's position.
+ */
+export function statementLogger(
+  notes: ChangeNotes | undefined,
+  text: TextNote,
+  step?: ReplicatedStep,
+): TransactionWriter | undefined {
+  const about = notes?.transaction;
+  const isLogged = notes !== undefined && about?.isHidden !== true;
+  if (step !== undefined) {
+    return async (transaction) => {
+      await beginStep(transaction, step);
+      await finishStep(transaction, step);
+      if (!isLogged) return;
+      writeBinlogNote(transaction, 0, { kind: 'transaction', ...about, serverId: step.serverId });
+      writeBinlogNote(transaction, 1, text);
+    };
+  }
+  if (!isLogged) return undefined;
+  return (transaction) => {
+    if (about !== undefined) writeBinlogNote(transaction, 0, about);
+    writeBinlogNote(transaction, 1, text);
+  };
+}
+
+/** Returns the key range of one transaction's records. */
+export function binlogNotesOf(startTs: Ts): KeyRange {
+  return prefixRange(`${NOTES}${encodeUint64(startTs)}` as Key);
+}
+
+/** Returns the key that the same record would have in the transaction `startTs`. */
+export function movedNoteKey(key: Key, startTs: Ts): Key {
+  return `${NOTES}${encodeUint64(startTs)}${key.slice(NOTES.length + TS_BYTES)}` as Key;
+}
+
+/** Decodes the transaction and order from a record's key. Returns undefined for any other key. */
+export function placeOfBinlogNote(key: Key): PlacedNote | undefined {
+  if (!key.startsWith(NOTES)) return undefined;
+  const numbers = Buffer.from(key.slice(NOTES.length, NOTES.length + 2 * TS_BYTES), 'latin1');
+  return { startTs: numbers.readBigUInt64BE(0) as Ts, order: Number(numbers.readBigUInt64BE(TS_BYTES)) };
+}
+
+/** Returns whether the record with this key is a row image. */
+export function isBinlogImage(noteKey: Key): boolean {
+  return noteKey[NOTES.length + 2 * TS_BYTES] === IMAGE;
+}
+
+/**
+ * An image is encoded as key length, key, a byte that says whether a value follows, and the value. Other records are
+ * JSON.
+ */
+export function encodeBinlogNote(note: BinlogNote): Uint8Array {
+  if (note.kind !== 'image') return Buffer.from(JSON.stringify(note));
+  const { key, value } = note;
+  const bytes = Buffer.allocUnsafe(5 + key.length + (value?.length ?? 0));
+  bytes.writeUInt32BE(key.length, 0);
+  bytes.write(key, 4, 'latin1');
+  bytes[4 + key.length] = value === undefined ? 0 : 1;
+  if (value !== undefined) bytes.set(value, 5 + key.length);
+  return bytes;
+}
+
+/** `key` is the record's own KV key. */
+export function decodeBinlogNote(key: Key, value: Uint8Array): BinlogNote {
+  const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength);
+  if (!isBinlogImage(key)) return JSON.parse(bytes.toString()) as BinlogNote;
+  const end = 4 + bytes.readUInt32BE(0);
+  return {
+    kind: 'image',
+    key: bytes.toString('latin1', 4, end) as Key,
+    value: bytes[end] === 0 ? undefined : bytes.subarray(end + 1),
+  };
+}

@@ -1,0 +1,107 @@
+/**
+ * Binlog replication slots, similar to PostgreSQL's. A slot is a KV record that holds the position of a binlog
+ * consumer, so that binlog files are retained until that consumer has read them. Each slot is named after the account
+ * that its consumer logs in as.
+ */
+
+import { type Key, type KeyRange, keyOf, prefixRange } from '../../../base/index.ts';
+import type { Storage } from '../../../tikv-lite/index.ts';
+import type { LogFile, LogPosition } from '../../statement/binary-log.ts';
+
+const PREFIX = 'mshoal:binlog:slot:';
+const SLOTS: KeyRange = prefixRange(keyOf(PREFIX));
+export const MAX_SLOTS = 64;
+/** The maximum length of a user name. */
+const MAX_NAME = 32;
+/**
+ * A file counts as consumed only this long after it was sent, because a consumer resumes from its last saved position.
+ */
+const READ_AFTER_MS = 600_000;
+const SEEN_EVERY_MS = 60_000;
+
+export interface BinlogSlot extends LogPosition {
+  /** The oldest file that is retained for the consumer. */
+  readonly keptFrom: string;
+  /** If the consumer has moved on to a later file: that file, and when it was first sent. */
+  readonly next?: { readonly file: string; readonly sinceMs: number } | undefined;
+  /** The commit time of the last event sent, in Unix seconds, or 0 before the first one. */
+  readonly seconds: number;
+  /** When the consumer was last connected, accurate to a minute, or 0 if never. */
+  readonly seenMs: number;
+}
+
+/** The current position of a connected consumer. */
+export interface SlotReader extends LogPosition {
+  readonly seconds: number;
+}
+
+/** Parses the value of `binlog_slots`. Returns undefined if it is invalid. */
+export function slotNames(text: string): readonly string[] | undefined {
+  const names = text
+    .split(',')
+    .map((name) => name.trim())
+    .filter((name) => name !== '');
+  const isValid = names.length <= MAX_SLOTS && names.every((name) => name.length <= MAX_NAME);
+  return isValid ? [...new Set(names)] : undefined;
+}
+
+export function slotKey(name: string): Key {
+  return keyOf(`${PREFIX}${name}`);
+}
+
+export function newSlot({ file, position }: LogPosition): BinlogSlot {
+  return { file, position, keptFrom: file, seconds: 0, seenMs: 0 };
+}
+
+/** Advances a slot. Returns the same object if the change is not worth persisting. */
+export function moveSlot(slot: BinlogSlot, reader: SlotReader, nowMs: number): BinlogSlot {
+  const { file, position, seconds } = reader;
+  let { keptFrom, next } = slot;
+  if (next !== undefined && nowMs - next.sinceMs >= READ_AFTER_MS) {
+    keptFrom = next.file;
+    next = undefined;
+  }
+  if (fileNumber(file) <= fileNumber(keptFrom)) {
+    keptFrom = file;
+    next = undefined;
+  } else next ??= { file, sinceMs: nowMs };
+  const isSame = file === slot.file && position === slot.position && keptFrom === slot.keptFrom;
+  if (isSame && nowMs - slot.seenMs < SEEN_EVERY_MS) return slot;
+  return { file, position, keptFrom, next, seconds: seconds || slot.seconds, seenMs: nowMs };
+}
+
+/** Returns the numeric suffix of a binlog file name. */
+export function fileNumber(name: string): number {
+  return Number(name.slice(name.lastIndexOf('.') + 1));
+}
+
+/** Returns the number of binlog bytes after the position. */
+export function bytesAfter({ file, position }: LogPosition, files: readonly LogFile[]): number {
+  const left = files.filter(({ name }) => fileNumber(name) >= fileNumber(file));
+  const read = left[0]?.name === file ? position : 0;
+  return Math.max(
+    0,
+    left.reduce((sum, { bytes }) => sum + bytes, -read),
+  );
+}
+
+export function encodeSlot(slot: BinlogSlot): Uint8Array {
+  return Buffer.from(JSON.stringify(slot));
+}
+
+export function decodeSlot(value: Uint8Array): BinlogSlot {
+  return JSON.parse(Buffer.from(value).toString()) as BinlogSlot;
+}
+
+/** Returns all slots by name. */
+export async function readSlots(storage: Storage): Promise<ReadonlyMap<string, BinlogSlot>> {
+  const scanner = storage.snapshot(await storage.currentTs()).scan(SLOTS, { limit: MAX_SLOTS });
+  try {
+    const pairs = await scanner.next(MAX_SLOTS);
+    return new Map(
+      pairs.map(({ key, value }) => [Buffer.from(key, 'latin1').toString().slice(PREFIX.length), decodeSlot(value)]),
+    );
+  } finally {
+    scanner.close();
+  }
+}

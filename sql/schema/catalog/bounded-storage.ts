@@ -1,0 +1,120 @@
+/**
+ * A storage wrapper that enforces the schema lease of a gateway in a cluster. Reads and commits succeed only while the
+ * lease guarantees that the gateway's schema is compatible with the one that other gateways write under.
+ */
+
+import { isPromise, type Key, type KeyRange, type Ts, type ValueOrPromise } from '../../../base/index.ts';
+import type {
+  BulkWrite,
+  BulkWriteOptions,
+  ChangeNotices,
+  CommitBound,
+  ConflictBackOff,
+  GarbageCollection,
+  PreparedTransactions,
+  ReadOptions,
+  Snapshot,
+  Storage,
+  Transaction,
+  TransactionOptions,
+} from '../../../tikv-lite/index.ts';
+
+/** The schema lease, as `BoundedStorage` needs it. */
+export interface SchemaLease {
+  /** The commit timestamp bound for transactions that begin now. */
+  readonly commitBound: CommitBound;
+  /** Returns whether the local schema is valid for reads at `ts`. */
+  covers(ts: Ts): boolean;
+  /** Returns whether the local schema is valid for reads of the latest data that have finished by now. */
+  isRunning(): boolean;
+  /** Resolves when the lease extends past `ts`. The schema may have changed by then. Rejects with 'unavailable'. */
+  extend(ts: Ts): Promise<void>;
+}
+
+export class BoundedStorage implements Storage {
+  readonly #storage: Storage;
+  readonly #lease: SchemaLease;
+
+  constructor(storage: Storage, lease: SchemaLease) {
+    this.#storage = storage;
+    this.#lease = lease;
+  }
+
+  get isTikv(): boolean {
+    return this.#storage.isTikv === true;
+  }
+
+  get garbage(): GarbageCollection | undefined {
+    return this.#storage.garbage;
+  }
+
+  /** Finishing a prepared transaction needs no lease, because DDL waits for its record. */
+  get prepared(): PreparedTransactions | undefined {
+    return this.#storage.prepared;
+  }
+
+  get notices(): ChangeNotices | undefined {
+    return this.#storage.notices;
+  }
+
+  get pushesDown(): boolean {
+    return this.#storage.pushesDown === true;
+  }
+
+  get coprocessor(): Storage['coprocessor'] {
+    return this.#storage.coprocessor;
+  }
+
+  /** A timestamp within the lease. */
+  outageCause(): string | undefined {
+    return this.#storage.outageCause?.();
+  }
+
+  currentTs(): ValueOrPromise<Ts> {
+    const ts = this.#storage.currentTs();
+    return isPromise(ts) ? ts.then((late) => this.#covered(late)) : this.#covered(ts);
+  }
+
+  /**
+   * A timestamp outside the lease is discarded and fetched again after renewal, because the schema may have changed.
+   */
+  #covered(ts: Ts): ValueOrPromise<Ts> {
+    return this.#lease.covers(ts) ? ts : this.#lease.extend(ts).then(() => this.currentTs());
+  }
+
+  snapshot(ts: Ts, reads?: ReadOptions): Snapshot {
+    return this.#storage.snapshot(ts, reads);
+  }
+
+  begin(startTs: Ts, options: TransactionOptions): Transaction {
+    return this.#storage.begin(startTs, { ...options, commitBound: this.#lease.commitBound });
+  }
+
+  newBackOff(): ConflictBackOff | undefined {
+    return this.#storage.newBackOff?.();
+  }
+
+  beginBulkWrite(ts: Ts, options?: BulkWriteOptions): BulkWrite {
+    return this.#storage.beginBulkWrite(ts, { ...options, commitBound: this.#lease.commitBound });
+  }
+
+  /** Returns only while the lease is valid. The caller must check whether the schema changed meanwhile. */
+  getLatest(key: Key, checkInterrupted?: () => void): ValueOrPromise<Uint8Array | undefined> {
+    const value = this.#storage.getLatest(key, checkInterrupted);
+    if (this.#lease.isRunning()) return isPromise(value) ? value.then((late) => this.#checked(late)) : value;
+    return Promise.resolve(value).then((late) => this.#checked(late));
+  }
+
+  #checked(value: Uint8Array | undefined): ValueOrPromise<Uint8Array | undefined> {
+    if (this.#lease.isRunning()) return value;
+    return Promise.resolve(this.currentTs()).then(() => value);
+  }
+
+  destroyRange(range: KeyRange): Promise<void> {
+    return this.#storage.destroyRange(range);
+  }
+
+  close(): Promise<void> {
+    return this.#storage.close();
+  }
+}

@@ -1,0 +1,175 @@
+/**
+ * An immutable snapshot of the schema at one version, shared by all statements that use that version. Database and
+ * table names are case-sensitive (lower_case_table_names = 0). The exceptions are the system schemas whose names MySQL
+ * compares case-insensitively, such as information_schema.
+ */
+
+import type { Ts } from '../../../base/index.ts';
+import {
+  type DatabaseInfo,
+  type ForeignKeyInfo,
+  identityOf,
+  sqlErrors,
+  storedIds,
+  type TableInfo,
+} from '../../../engine/index.ts';
+import { type ProgramInfo, type ProgramKind, programKey } from '../../statement/program-info.ts';
+import type { VirtualSchema, VirtualTable } from './virtual-schema.ts';
+
+export interface CatalogDatabase {
+  readonly info: DatabaseInfo;
+  readonly tables: ReadonlyMap<string, TableInfo>;
+  /** Keyed by `programKey`. Absent if there are none. */
+  readonly programs?: ReadonlyMap<string, ProgramInfo> | undefined;
+}
+
+/** A foreign key seen from the table it refers to. */
+export interface ReferencingKey {
+  readonly database: string;
+  readonly table: TableInfo;
+  readonly foreignKey: ForeignKeyInfo;
+}
+
+const NO_PROGRAMS: readonly ProgramInfo[] = [];
+
+export class CatalogSnapshot {
+  readonly version: number;
+  /**
+   * The commit timestamp of this version, or a later time at which it was observed. Data from then on may use this
+   * schema.
+   */
+  readonly since: Ts;
+  readonly databases: ReadonlyMap<string, CatalogDatabase>;
+  readonly virtualSchemas: ReadonlyMap<string, VirtualSchema>;
+  #referencing: Map<string, ReferencingKey[]> | undefined;
+  #byId: Map<number, TableInfo> | undefined;
+  #triggers: Map<number, ProgramInfo[]> | undefined;
+
+  /**
+   * `virtualSchemas` is keyed by lower-case name. A real database hides a virtual one of the same name, because users
+   * may have created their own `sys`.
+   */
+  constructor(
+    version: number,
+    since: Ts,
+    databases: ReadonlyMap<string, CatalogDatabase>,
+    virtualSchemas: ReadonlyMap<string, VirtualSchema>,
+  ) {
+    this.version = version;
+    this.since = since;
+    this.databases = databases;
+    const isHidden = [...virtualSchemas.keys()].some((name) => databases.has(name));
+    this.virtualSchemas = isHidden
+      ? new Map([...virtualSchemas].filter(([name]) => !databases.has(name)))
+      : virtualSchemas;
+  }
+
+  /** The schema without the session's temporary tables, as views see it. */
+  get stored(): CatalogSnapshot {
+    return this;
+  }
+
+  database(name: string): CatalogDatabase | undefined {
+    return this.databases.get(name);
+  }
+
+  hasDatabase(name: string): boolean {
+    return this.databases.has(name) || this.virtualSchema(name) !== undefined;
+  }
+
+  virtualSchema(name: string): VirtualSchema | undefined {
+    const found = this.virtualSchemas.get(name.toLowerCase());
+    return found?.isCaseSensitive === true && found.name !== name ? undefined : found;
+  }
+
+  /** Returns a stored table or a view. */
+  table(database: string, name: string): TableInfo | undefined {
+    const stored = this.databases.get(database);
+    return stored === undefined ? this.virtualSchema(database)?.views?.get(name) : stored.tables.get(name);
+  }
+
+  program(kind: ProgramKind, database: string, name: string): ProgramInfo | undefined {
+    const { programs } = this.databases.get(database) ?? this.virtualSchema(database) ?? {};
+    return programs?.get(programKey(kind, name));
+  }
+
+  /** Whether any user-defined stored program exists. */
+  get hasPrograms(): boolean {
+    for (const { programs } of this.databases.values()) if (programs !== undefined && programs.size > 0) return true;
+    return false;
+  }
+
+  /** Returns the table's triggers in firing order. */
+  triggersOf(table: TableInfo): readonly ProgramInfo[] {
+    this.#triggers ??= this.#collectTriggers();
+    return this.#triggers.get(identityOf(table)) ?? NO_PROGRAMS;
+  }
+
+  #collectTriggers(): Map<number, ProgramInfo[]> {
+    const byTable = new Map<number, ProgramInfo[]>();
+    for (const { programs } of this.databases.values()) {
+      for (const program of programs?.values() ?? []) {
+        if (program.trigger === undefined) continue;
+        const known = byTable.get(program.trigger.table);
+        if (known === undefined) byTable.set(program.trigger.table, [program]);
+        else known.push(program);
+      }
+    }
+    for (const triggers of byTable.values()) {
+      triggers.sort((left, right) => (left.trigger?.order ?? 0) - (right.trigger?.order ?? 0));
+    }
+    return byTable;
+  }
+
+  virtualTable(database: string, name: string): VirtualTable | undefined {
+    return this.virtualSchema(database)?.tables.get(name.toLowerCase());
+  }
+
+  /** `id` may be a table id or a partition id. */
+  tableById(id: number): TableInfo | undefined {
+    if (this.#byId === undefined) {
+      this.#byId = new Map();
+      for (const { tables } of this.databases.values())
+        for (const table of tables.values()) {
+          this.#byId.set(table.id, table);
+          for (const id of storedIds(table)) this.#byId.set(id, table);
+        }
+    }
+    return this.#byId.get(id);
+  }
+
+  databaseOf(table: TableInfo): CatalogDatabase | undefined {
+    for (const database of this.databases.values()) if (database.info.id === table.databaseId) return database;
+    return undefined;
+  }
+
+  /** Returns a copy that includes a table that is not published yet. */
+  withTable(database: string, table: TableInfo): CatalogSnapshot {
+    const before = this.databases.get(database);
+    if (before === undefined) throw sqlErrors.badDb(database);
+    const tables = new Map(before.tables).set(table.name, table);
+    const databases = new Map(this.databases).set(database, { info: before.info, tables });
+    return new CatalogSnapshot(this.version, this.since, databases, this.virtualSchemas);
+  }
+
+  /** Foreign keys of other tables (and of itself) that refer to `database`.`table`. */
+  referencing(database: string, table: string): readonly ReferencingKey[] {
+    this.#referencing ??= this.#collectReferences();
+    return this.#referencing.get(`${database}\0${table}`) ?? [];
+  }
+
+  #collectReferences(): Map<string, ReferencingKey[]> {
+    const byTarget = new Map<string, ReferencingKey[]>();
+    for (const database of this.databases.values()) {
+      for (const table of database.tables.values()) {
+        for (const foreignKey of table.foreignKeys) {
+          const target = `${foreignKey.referencedDatabase}\0${foreignKey.referencedTable}`;
+          const list = byTarget.get(target) ?? [];
+          list.push({ database: database.info.name, table, foreignKey });
+          byTarget.set(target, list);
+        }
+      }
+    }
+    return byTarget;
+  }
+}

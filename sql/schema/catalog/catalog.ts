@@ -1,0 +1,640 @@
+/**
+ * The catalog: the schema stored in the KV, a cache of its latest snapshot, and schema change transactions.
+ *
+ * A schema change is one transaction that also increments the schema version and writes a diff, so readers see only
+ * complete versions. Changes on one node run serially. Concurrent changes on several nodes get a write conflict on the
+ * version key and are retried on the newer schema.
+ */
+
+import {
+  type Clock,
+  type KeyRange,
+  NO_TS,
+  pause,
+  reportIfBug,
+  type Timers,
+  type Ts,
+  type ValueOrPromise,
+} from '../../../base/index.ts';
+import {
+  type DatabaseInfo,
+  type IndexInfo,
+  indexRanges,
+  sqlErrors,
+  type TableInfo,
+  tableRanges,
+} from '../../../engine/index.ts';
+import { type ClusterView, type Storage, type Transaction, TransactionError } from '../../../tikv-lite/index.ts';
+import { encodeProgram, programKey as nameKey, type ProgramInfo } from '../../statement/program-info.ts';
+import { BoundedStorage } from './bounded-storage.ts';
+import { type CatalogDatabase, CatalogSnapshot } from './catalog-snapshot.ts';
+import type { DdlJob } from './ddl-job.ts';
+import { DiscardedRanges, recordDiscarded } from './discarded-ranges.ts';
+import { type LocalLocks, LockKeeper } from './explicit-locks.ts';
+import { fixedFeatures, type GatewayFeatures } from './gateway-features.ts';
+import { HiddenTables } from './hidden-tables.ts';
+import { encodeCounter, IdAllocator, parseCounter } from './id-allocator.ts';
+import { JobLeases } from './job-lease.ts';
+import type { JobRecorder, PendingChange } from './job-recorder.ts';
+import { encodeDatabase, encodeTable } from './meta-json.ts';
+import {
+  autoIncrementKey,
+  databaseKey,
+  databaseRange,
+  nextGlobalIdKey,
+  programKey,
+  rowIdKey,
+  runningJobKey,
+  schemaVersionKey,
+  tableKey,
+} from './meta-keys.ts';
+import { type HeldTable, MetadataLocks, type TableWait } from './metadata-locks.ts';
+import { retryOnConflict } from './metadata-transaction.ts';
+import { PeerRanges } from './peer-ranges.ts';
+import type { Policies } from './policy-store.ts';
+import { forgetOldVersions, putDiff, SchemaHistory, type TouchedSchema } from './schema-history.ts';
+import { readDatabases, readDatabasesFrom, scanAll } from './schema-loader.ts';
+import { claimKey } from './schema-records.ts';
+import type { SchemaSync } from './schema-sync.ts';
+import { ServerLocks } from './server-locks.ts';
+import { TableStatistics } from './table-statistics.ts';
+import { UnfinishedChanges } from './unfinished-changes.ts';
+import type { VirtualSchema } from './virtual-schema.ts';
+import { isHeldByXa } from './xa-records.ts';
+
+const CHANGE_BYTES = 64 << 20;
+/** The number of old schema versions that are cached for historical reads. */
+const MAX_PAST = 16;
+const MAX_WAIT_MS = 25;
+const XA_POLL_MS = 100;
+/** The job id used when a table is being changed without a DDL job that could be waited for. */
+export const NO_JOB = 0;
+
+/** Thrown when another DDL job is changing the table. The statement can be retried after that job ends. */
+export class TableIsChanging extends Error {
+  override readonly name = 'TableIsChanging';
+  readonly jobId: number;
+
+  constructor(jobId: number) {
+    super(`DDL job ${jobId} is changing the table`);
+    this.jobId = jobId;
+  }
+}
+
+interface EditedDatabase {
+  readonly info: DatabaseInfo;
+  readonly tables: Map<string, TableInfo>;
+  readonly programs: Map<string, ProgramInfo>;
+}
+
+/** Marks new FULLTEXT indexes as having no entries. Those that `before` already has are unchanged. */
+function withoutWords(table: TableInfo, before: TableInfo | undefined): TableInfo {
+  const isOld = ({ id }: IndexInfo): boolean => before?.indexes.some((old) => old.id === id && old.hasWords) === true;
+  if (table.indexes.every((index) => index.hasWords !== true || isOld(index))) return table;
+  return {
+    ...table,
+    indexes: table.indexes.map((index) => (isOld(index) ? index : { ...index, hasWords: undefined })),
+  };
+}
+
+/** The edits of one schema change. They take effect atomically when the change commits. */
+export class SchemaEdit {
+  /** The schema the change starts from. */
+  readonly snapshot: CatalogSnapshot;
+  /** For values that must change together with the schema. */
+  readonly transaction: Transaction;
+  readonly #databases: Map<string, CatalogDatabase>;
+  /** The databases whose maps were copied for editing. The others are shared with `snapshot`. */
+  readonly #edited = new Map<string, EditedDatabase>();
+  readonly #touchedDatabases = new Map<number, DatabaseInfo | undefined>();
+  readonly #touchedTables = new Map<number, { readonly databaseId: number; readonly before: TableInfo | undefined }>();
+  #nextId: bigint;
+
+  /** The id of the DDL job that the change belongs to, once it has one. */
+  readonly #jobId: number | undefined;
+
+  /** False if some gateway is too old to maintain FULLTEXT index entries. New FULLTEXT indexes then have none. */
+  readonly #keepsWords: boolean;
+
+  constructor(
+    snapshot: CatalogSnapshot,
+    transaction: Transaction,
+    nextId: bigint,
+    { jobId, keepsWords = true }: { readonly jobId?: number | undefined; readonly keepsWords?: boolean } = {},
+  ) {
+    this.snapshot = snapshot;
+    this.#jobId = jobId;
+    this.#keepsWords = keepsWords;
+    this.transaction = transaction;
+    this.#nextId = nextId;
+    this.#databases = new Map(snapshot.databases);
+  }
+
+  get nextId(): bigint {
+    return this.#nextId;
+  }
+
+  /** A fresh id for a database or table. */
+  allocateId(): number {
+    this.#nextId += 1n;
+    return Number(this.#nextId);
+  }
+
+  /** Reserves all ids up to `last`, for objects that the change imports. */
+  skipIds(last: bigint): void {
+    if (last <= this.#nextId) return;
+    this.#nextId = last;
+    this.transaction.put(nextGlobalIdKey, encodeCounter(last));
+  }
+
+  /** Allocates an id that stays reserved even if nothing else in the schema changes. */
+  reserveId(): number {
+    const id = this.allocateId();
+    this.transaction.put(nextGlobalIdKey, encodeCounter(this.#nextId));
+    return id;
+  }
+
+  /**
+   * Schedules a key range for deletion once no reader can need it. Returns the id of the record, which commits with the
+   * change.
+   */
+  discard(range: KeyRange): number {
+    const id = this.allocateId();
+    recordDiscarded(this.transaction, id, range);
+    return id;
+  }
+
+  /** Schedules all rows and index entries of a table for deletion, and returns the ids of the records. */
+  discardTable(table: TableInfo): readonly number[] {
+    return tableRanges(table).map((range) => this.discard(range));
+  }
+
+  discardIndex(table: TableInfo, index: IndexInfo): void {
+    for (const range of indexRanges(table, index.id)) this.discard(range);
+  }
+
+  /** The previous definitions of the changed objects. Empty if the change only allocated ids or discarded ranges. */
+  get touched(): TouchedSchema {
+    return { databases: this.#touchedDatabases, tables: this.#touchedTables };
+  }
+
+  #touchDatabase({ id, name }: DatabaseInfo): void {
+    if (this.#touchedDatabases.has(id)) return;
+    const before = this.snapshot.database(name)?.info;
+    this.#touchedDatabases.set(id, before?.id === id ? before : undefined);
+  }
+
+  #touchTable({ id, databaseId }: TableInfo): void {
+    if (this.#touchedTables.has(id)) return;
+    const before = this.snapshot.tableById(id);
+    if (before?.job !== undefined && before.job !== this.#jobId) throw new TableIsChanging(before.job);
+    this.#touchedTables.set(id, { databaseId: before?.databaseId ?? databaseId, before });
+  }
+
+  putDatabase(info: DatabaseInfo): void {
+    this.#touchDatabase(info);
+    this.#edit({ tables: new Map(), ...this.#databases.get(info.name), info });
+    this.transaction.put(databaseKey(info.id), encodeDatabase(info));
+  }
+
+  async dropDatabase(info: DatabaseInfo): Promise<void> {
+    this.#touchDatabase(info);
+    const { tables, programs } = this.#entry(info.name);
+    for (const table of tables.values()) this.#touchTable(table);
+    for (const program of programs.values()) this.transaction.delete(programKey(program.id));
+    this.#databases.delete(info.name);
+    this.#edited.delete(info.name);
+    this.transaction.delete(databaseKey(info.id));
+    for (const { key } of await scanAll(this.transaction, databaseRange(info.id))) this.transaction.delete(key);
+  }
+
+  putTable(database: DatabaseInfo, table: TableInfo): void {
+    const info = this.#keepsWords ? table : withoutWords(table, this.snapshot.tableById(table.id));
+    this.#touchTable(info);
+    const replaced = this.#tablesOf(database.name).get(info.name);
+    if (replaced !== undefined) this.#touchTable(replaced);
+    this.#tablesOf(database.name).set(info.name, info);
+    this.transaction.put(tableKey(database.id, info.id), encodeTable(info));
+  }
+
+  dropTable(database: DatabaseInfo, info: TableInfo): void {
+    this.#touchTable(info);
+    this.#tablesOf(database.name).delete(info.name);
+    this.transaction.delete(tableKey(database.id, info.id));
+  }
+
+  table(database: string, name: string): TableInfo | undefined {
+    return this.#databases.get(database)?.tables.get(name);
+  }
+
+  /**
+   * The schema history records this only as a change of the database, because historical reads run no stored programs.
+   */
+  putProgram(database: DatabaseInfo, info: ProgramInfo): void {
+    this.#touchDatabase(database);
+    this.#entry(database.name).programs.set(nameKey(info.kind, info.name), info);
+    this.transaction.put(programKey(info.id), encodeProgram(info));
+  }
+
+  dropProgram(database: DatabaseInfo, info: ProgramInfo): void {
+    this.#touchDatabase(database);
+    this.#entry(database.name).programs.delete(nameKey(info.kind, info.name));
+    this.transaction.delete(programKey(info.id));
+  }
+
+  /** Returns a database's stored programs, including the edits so far. */
+  programs(database: string): readonly ProgramInfo[] {
+    return [...(this.#databases.get(database)?.programs?.values() ?? [])];
+  }
+
+  /** Returns all databases, including the edits so far. */
+  databases(): ReadonlyMap<string, CatalogDatabase> {
+    return this.#databases;
+  }
+
+  #tablesOf(database: string): Map<string, TableInfo> {
+    return this.#entry(database).tables;
+  }
+
+  #entry(database: string): EditedDatabase {
+    const entry = this.#databases.get(database);
+    if (entry === undefined) throw new Error(`database ${database} is not in the schema`);
+    return this.#edited.get(database) ?? this.#edit(entry);
+  }
+
+  #edit({ info, tables, programs }: CatalogDatabase): EditedDatabase {
+    const edited = { info, tables: new Map(tables), programs: new Map(programs) };
+    this.#edited.set(info.name, edited);
+    this.#databases.set(info.name, edited);
+    return edited;
+  }
+}
+
+/**
+ * Keeps placement rules in step with the schema. It is called before a change commits and may reject it by throwing.
+ * The callback that it returns runs after the commit.
+ */
+export interface PlacementHook {
+  readonly isEffective: boolean;
+  follow(schema: SchemaEdit): Promise<(() => Promise<void>) | undefined>;
+  /** Like `follow`, for unchanged tables (given by identity) whose placement policies change. */
+  followPolicies(
+    identities: ReadonlySet<number>,
+    tables: readonly TableInfo[],
+    policies: Policies,
+  ): Promise<(() => Promise<void>) | undefined>;
+}
+
+export interface CatalogOptions {
+  readonly clock: Clock;
+  readonly timers: Timers;
+  /** Present when other gateways share the store. */
+  readonly sync?: SchemaSync | undefined;
+  /** The active feature version of a single server. Defaults to the newest. */
+  readonly featureVersion?: number | undefined;
+  /** Whether changes record the previous definitions. Defaults to true. */
+  readonly keepsHistory?: boolean | undefined;
+}
+
+export class Catalog {
+  readonly storage: Storage;
+  readonly features: GatewayFeatures;
+  readonly leases: JobLeases;
+  readonly ids: IdAllocator;
+  /** Held by transactions that write and by schema changes. */
+  readonly metadataLocks: MetadataLocks;
+  /** The global read lock and the backup lock. */
+  readonly serverLocks: ServerLocks;
+  /** Explicit locks that sessions hold, such as those of LOCK TABLES. */
+  readonly lockKeeper: LockKeeper;
+  readonly discarded: DiscardedRanges;
+  readonly unfinished: UnfinishedChanges;
+  readonly hiddenTables: HiddenTables;
+  readonly history: SchemaHistory;
+  readonly statistics = new TableStatistics();
+  readonly #virtualSchemas = new Map<string, VirtualSchema>();
+  #snapshot: CatalogSnapshot;
+  /** Old snapshots by schema version. */
+  readonly #past = new Map<number, CatalogSnapshot>();
+  /** The storage without lease checks, used to load the schema that the lease covers. */
+  readonly #storage: Storage;
+  #lastChange: Promise<unknown> = Promise.resolve();
+  readonly #sync: SchemaSync | undefined;
+  readonly clock: Clock;
+  readonly #timers: Timers;
+  /** Serializes DDL per table. */
+  readonly #definitions: MetadataLocks;
+  /** Orphaned DDL jobs that this server is about to resume, by id. */
+  readonly resumed = new Map<number, DdlJob>();
+  /** Jobs that failed on this server and could not be rolled back. */
+  readonly abandoned = new Set<number>();
+  /** When set, running jobs stop and are resumed after the next start. */
+  isClosing = false;
+  readonly #keepsHistory: boolean;
+  /** Called after the schema has changed, before any statement is planned with it. */
+  onChange: (() => void) | undefined;
+  /** Derives placement rules from the schema. */
+  placement: PlacementHook | undefined;
+  /** Splits the regions of new tables. Undefined on a single server. */
+  cluster: Pick<ClusterView, 'split' | 'scatter'> | undefined;
+
+  private constructor(storage: Storage, snapshot: CatalogSnapshot, options: CatalogOptions) {
+    const { sync } = options;
+    this.#sync = sync;
+    this.features = sync?.features ?? fixedFeatures(options.featureVersion);
+    this.clock = options.clock;
+    this.#timers = options.timers;
+    this.leases = new JobLeases(sync?.gatewayId ?? `server-${options.clock.nowMs()}`, { isShared: sync !== undefined });
+    this.#definitions = new MetadataLocks({ ...options, version: () => 0 });
+    this.#keepsHistory = options.keepsHistory ?? true;
+    this.#storage = storage;
+    this.history = new SchemaHistory(storage, options.timers);
+    this.storage = sync === undefined ? storage : new BoundedStorage(storage, sync);
+    this.metadataLocks = new MetadataLocks({ ...options, version: () => this.#snapshot.version });
+    this.serverLocks = new ServerLocks(options);
+    this.lockKeeper = new LockKeeper({
+      ...this.#locks(),
+      ...options,
+      others: sync,
+      untilXaEnds: (conflicts, keepWaiting) => this.#untilXaEnds(conflicts, keepWaiting),
+    });
+    this.discarded = new DiscardedRanges(storage);
+    this.hiddenTables = new HiddenTables(this);
+    this.unfinished = new UnfinishedChanges(this, options.timers);
+    this.ids = new IdAllocator(storage, sync && new PeerRanges(sync, options.clock));
+    this.#snapshot = snapshot;
+  }
+
+  /** Reads the schema; an empty store has version 0 and no databases. */
+  static async open(storage: Storage, options: CatalogOptions): Promise<Catalog> {
+    const catalog = new Catalog(storage, new CatalogSnapshot(0, NO_TS, new Map(), new Map()), options);
+    await catalog.reload();
+    await options.sync?.start({
+      ...catalog.#locks(),
+      version: () => catalog.#snapshot.version,
+      reload: async () => (await catalog.reload()).version,
+      tableChanged: (tableId) => catalog.#forgetIds(tableId),
+    });
+    if (catalog.#keepsHistory) await catalog.history.mend(catalog.#snapshot.version);
+    catalog.unfinished.start();
+    return catalog;
+  }
+
+  #locks(): LocalLocks {
+    return { metadataLocks: this.metadataLocks, serverLocks: this.serverLocks };
+  }
+
+  /** This gateway's id in the cluster. */
+  get gatewayId(): string {
+    return this.leases.owner;
+  }
+
+  /** The newest schema this node knows. */
+  snapshot(): CatalogSnapshot {
+    return this.#snapshot;
+  }
+
+  /** Registers a virtual schema such as information_schema, replacing any of the same name. */
+  registerVirtualSchema(schema: VirtualSchema): void {
+    this.#virtualSchemas.set(schema.name.toLowerCase(), schema);
+    const { version, since, databases } = this.#snapshot;
+    this.#snapshot = new CatalogSnapshot(version, since, databases, new Map(this.#virtualSchemas));
+  }
+
+  /** Reads the schema from the store if another node changed it. */
+  async reload(): Promise<CatalogSnapshot> {
+    const ts = await this.#storage.currentTs();
+    const reader = this.#storage.snapshot(ts);
+    const version = Number(parseCounter(await reader.get(schemaVersionKey)));
+    if (version === this.#snapshot.version && version !== 0) return this.#snapshot;
+    if (version < this.#snapshot.version) return this.#snapshot;
+    const databases = await readDatabasesFrom(this.#snapshot, version, { reader, history: reader });
+    if (version < this.#snapshot.version) return this.#snapshot;
+    this.#snapshot = new CatalogSnapshot(version, ts, databases, new Map(this.#virtualSchemas));
+    this.onChange?.();
+    return this.#snapshot;
+  }
+
+  /** Returns the schema as of a timestamp, for historical reads. Throws TransactionError 'snapshot-too-old'. */
+  async snapshotAt(ts: Ts): Promise<CatalogSnapshot> {
+    const reader = this.storage.snapshot(ts);
+    const version = Number(parseCounter(await reader.get(schemaVersionKey)));
+    if (version === this.#snapshot.version) return this.#snapshot;
+    const known = this.#past.get(version);
+    if (known !== undefined) return known;
+    const newest = this.#snapshot;
+    const history = version > newest.version ? reader : this.#storage.snapshot(await this.#storage.currentTs());
+    const databases = await readDatabasesFrom(newest, version, { reader, history });
+    const past = new CatalogSnapshot(version, ts, databases, new Map(this.#virtualSchemas));
+    if (this.#past.size >= MAX_PAST) this.#past.clear();
+    this.#past.set(version, past);
+    return past;
+  }
+
+  /** Runs `change` with exclusive access to the tables: no writes on any gateway, and no other DDL. */
+  withTables<T>(tableIds: readonly number[], wait: TableWait, change: () => Promise<T>): Promise<T> {
+    return this.withDefinitions(tableIds, wait, () => this.withoutWriters(tableIds, wait, change));
+  }
+
+  /** Runs `change` while no other DDL on this server can touch the tables. Writes continue. */
+  withDefinitions<T>(tableIds: readonly number[], wait: TableWait, change: () => Promise<T>): Promise<T> {
+    return this.#definitions.withExclusive(tableIds, wait, change);
+  }
+
+  /**
+   * Runs `change` while no open or prepared transaction of any gateway has written the tables. Call it inside
+   * `withDefinitions`.
+   */
+  async withoutWriters<T>(tableIds: readonly number[], wait: TableWait, change: () => Promise<T>): Promise<T> {
+    const deadlineMs = this.clock.monotonicMs() + wait.timeoutMs;
+    const conflicts = ({ id }: HeldTable): boolean => tableIds.includes(id);
+    // A transaction keeps its metadata locks until its XA record lists them, so none can slip between the two checks.
+    const unlessPrepared = async (): Promise<{ readonly result: T } | undefined> =>
+      tableIds.length > 0 && (await isHeldByXa(this.#storage, conflicts)) ? undefined : { result: await change() };
+    for (;;) {
+      const timeoutMs = Math.max(0, deadlineMs - this.clock.monotonicMs());
+      const locks = this.#sync ?? this.metadataLocks;
+      const done = await locks.withExclusive(tableIds, { ...wait, timeoutMs }, unlessPrepared);
+      if (done !== undefined) return done.result;
+      await this.#untilXaEnds(conflicts, () => {
+        wait.checkInterrupted?.();
+        if (this.clock.monotonicMs() >= deadlineMs) throw sqlErrors.lockWaitTimeout();
+      });
+    }
+  }
+
+  /** Resolves when no prepared XA transaction holds a conflicting table. `keepWaiting` aborts the wait by throwing. */
+  async #untilXaEnds(conflicts: (table: HeldTable) => boolean, keepWaiting: () => ValueOrPromise<void>): Promise<void> {
+    while (await isHeldByXa(this.#storage, conflicts)) {
+      await keepWaiting();
+      await pause(this.#timers, XA_POLL_MS);
+    }
+  }
+
+  /** True if other gateways share the store and so may briefly use an older schema. */
+  get isShared(): boolean {
+    return this.#sync !== undefined;
+  }
+
+  /**
+   * Resolves when no gateway has an open transaction that wrote the table under an older schema version. `keepWaiting`
+   * is called periodically and can abort the wait by throwing.
+   */
+  async untilWritersFollow(tableId: number, keepWaiting: () => ValueOrPromise<void>): Promise<void> {
+    const { version } = this.#snapshot;
+    for (
+      let waitMs = 1;
+      this.metadataLocks.isWrittenBefore(tableId, version);
+      waitMs = Math.min(2 * waitMs, MAX_WAIT_MS)
+    ) {
+      await keepWaiting();
+      await pause(this.#timers, waitMs);
+    }
+    await this.#sync?.untilWritten(tableId, version, keepWaiting);
+    await this.#untilXaEnds((held) => held.id === tableId && held.version < version, keepWaiting);
+  }
+
+  /** Resolves when the job has ended. For `NO_JOB`, it resolves after a short pause. */
+  async untilJobEnds(jobId: number, keepWaiting: () => ValueOrPromise<void>): Promise<void> {
+    do {
+      await keepWaiting();
+      await pause(this.#timers, MAX_WAIT_MS);
+      await this.reload();
+    } while (jobId !== NO_JOB && (await this.#storage.getLatest(runningJobKey(jobId))) !== undefined);
+  }
+
+  /**
+   * Called in the first change of an online DDL job. Verifies that no other gateway has an exclusive claim on the
+   * table, and makes the commit conflict with a concurrent claim. The table must also have no LOCK TABLES lock other
+   * than `own`.
+   */
+  async enterTable(schema: SchemaEdit, tableId: number, own: string | undefined): Promise<void> {
+    if (this.metadataLocks.isLocked(tableId, own)) throw new TableIsChanging(NO_JOB);
+    if (this.#sync === undefined) return;
+    const key = claimKey(tableId);
+    if ((await schema.transaction.get(key)) !== undefined) throw new TableIsChanging(NO_JOB);
+    schema.transaction.delete(key);
+  }
+
+  #forgetIds(tableId: number): void {
+    for (const { info, tables } of this.#snapshot.databases.values()) {
+      for (const table of tables.values()) {
+        if (table.id !== tableId) continue;
+        this.ids.forget(autoIncrementKey(info.id, tableId));
+        this.ids.forget(rowIdKey(info.id, tableId));
+      }
+    }
+  }
+
+  /**
+   * Runs one schema change and returns the result of `edit`. `edit` is rerun after a conflict with another node, so it
+   * must have no effects outside the SchemaEdit. If it throws, nothing is changed. `note` records the DDL job that the
+   * change belongs to.
+   */
+  change<T>(edit: (schema: SchemaEdit) => ValueOrPromise<T>, note?: JobRecorder): Promise<T> {
+    const turn = this.#lastChange.then(() => retryOnConflict(this.#storage, () => this.#changeOnce(edit, note)));
+    this.#lastChange = turn.catch(reportIfBug);
+    return this.#sync === undefined ? turn : this.#published(turn, this.#sync);
+  }
+
+  /** Waits until every gateway has loaded the change. */
+  async #published<T>(change: Promise<T>, sync: SchemaSync): Promise<T> {
+    const answer = await change;
+    await sync.published(this.#snapshot.version);
+    return answer;
+  }
+
+  async #changeOnce<T>(edit: (schema: SchemaEdit) => ValueOrPromise<T>, note?: JobRecorder): Promise<T> {
+    const base = await this.reload();
+    const ts = await this.#storage.currentTs();
+    const transaction = this.storage.begin(ts, { mode: 'optimistic', maxMemoryBytes: CHANGE_BYTES });
+    try {
+      const stored = parseCounter(await transaction.get(schemaVersionKey));
+      const nextId = parseCounter(await transaction.get(nextGlobalIdKey));
+      if (Number(stored) !== base.version)
+        throw new TransactionError('write-conflict', 'another DDL statement changed the schema concurrently');
+      const keepsWords = await this.features.isActive('fulltext-entries');
+      const schema = new SchemaEdit(base, transaction, nextId, { jobId: note?.job?.id, keepsWords });
+      const answer = await edit(schema);
+      if (!transaction.isDirty) {
+        await transaction.rollback();
+        return answer;
+      }
+      if (schema.touched.databases.size === 0 && schema.touched.tables.size === 0) {
+        transaction.put(nextGlobalIdKey, encodeCounter(schema.nextId));
+        await transaction.commit();
+        return answer;
+      }
+      const placed = await this.placement?.follow(schema);
+      const version = base.version + 1;
+      const jobId = await note?.write(this.#pendingChange(schema, version));
+      transaction.put(schemaVersionKey, encodeCounter(BigInt(version)));
+      transaction.put(nextGlobalIdKey, encodeCounter(schema.nextId));
+      if (this.#keepsHistory) {
+        const mayCut = (): Promise<boolean> => this.features.isActive('split-schema-diffs');
+        await putDiff(transaction, { version, jobId }, schema.touched, mayCut);
+        this.history.putTimes(transaction);
+        await forgetOldVersions(transaction, version);
+      }
+      const { commitTs } = await transaction.commit();
+      note?.committed();
+      if (this.#keepsHistory) {
+        this.history.timesAreKept();
+        this.history.committed(version, commitTs);
+      }
+      this.#snapshot = new CatalogSnapshot(version, commitTs, schema.databases(), new Map(this.#virtualSchemas));
+      this.onChange?.();
+      await placed?.();
+      return answer;
+    } catch (error) {
+      await transaction.rollback();
+      throw error;
+    }
+  }
+
+  #pendingChange(schema: SchemaEdit, version: number): PendingChange {
+    const { transaction, snapshot, touched } = schema;
+    const databases = [...schema.databases().values()];
+    return {
+      transaction,
+      versionBefore: snapshot.version,
+      version,
+      nowMs: this.clock.nowMs(),
+      touched,
+      database: (id) => databases.find(({ info }) => info.id === id)?.info,
+      table: (id) => {
+        const database = databases.find(({ info }) => info.id === touched.tables.get(id)?.databaseId);
+        const find = (tables: ReadonlyMap<string, TableInfo>) => [...tables.values()].find((table) => table.id === id);
+        return (database && find(database.tables)) ?? databases.map(({ tables }) => find(tables)).find(Boolean);
+      },
+      allocateId: () => schema.allocateId(),
+    };
+  }
+
+  /** Returns unused reserved ids. The storage stays open, because the caller owns it. */
+  async close(): Promise<void> {
+    await this.unfinished.close();
+    await this.#lastChange;
+    await this.history.settled();
+    await this.discarded.close();
+    await this.ids.close();
+    await this.#sync?.close();
+  }
+}
+
+/**
+ * Returns the databases as of a commit timestamp, for CDC subscribers that have no catalog. Returns undefined if the
+ * schema history does not go back that far.
+ */
+export async function databasesAt(
+  storage: Storage,
+  timers: Timers,
+  ts: Ts,
+): Promise<ReadonlyMap<string, CatalogDatabase> | undefined> {
+  const now = await storage.currentTs();
+  const reader = storage.snapshot(now);
+  const version = Number(parseCounter(await reader.get(schemaVersionKey)));
+  const history = new SchemaHistory(storage, timers);
+  await history.mend(version);
+  return history.databasesAt(ts, new CatalogSnapshot(version, now, await readDatabases(reader), new Map()));
+}

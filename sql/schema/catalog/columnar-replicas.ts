@@ -1,0 +1,24 @@
+/**
+ * The number of columnar replicas of a table (SET TIFLASH REPLICA). It is stored in the table options, which cluster
+ * members of every version preserve.
+ */
+
+import { runtime } from '../../../base/index.ts';
+import { sqlErrors, type TableInfo } from '../../../engine/index.ts';
+
+const OPTION = 'tiflash_replica';
+
+export function columnarReplicasOf({ options }: Pick<TableInfo, 'options'>): number {
+  return Number(options[OPTION] ?? 0);
+}
+
+/** Returns the options with `count` replicas. A count of 0 removes the option. */
+export function withColumnarReplicas(options: TableInfo['options'], count: number): TableInfo['options'] {
+  const { [OPTION]: _, ...others } = options;
+  return count === 0 ? others : { ...others, [OPTION]: String(count) };
+}
+
+/** Throws 1235 where no replica can be kept. */
+export function checkReplicaCount(count: number): void {
+  if (runtime === 'browser' && count > 0) throw sqlErrors.notSupportedYet('columnar replicas in a browser');
+}

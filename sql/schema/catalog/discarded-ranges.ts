@@ -1,0 +1,108 @@
+/**
+ * Deferred deletion of the key ranges of dropped tables and indexes, like TiDB's delete-range queue. The dropping
+ * transaction records the range, and it is destroyed once the GC safe point passes that commit. The record is deleted
+ * last, so a crash only delays the work.
+ */
+
+import {
+  earlierTs,
+  type Key,
+  type KeyRange,
+  keyFromBytes,
+  keyToBytes,
+  physicalMsOf,
+  reportIfBug,
+  type Ts,
+} from '../../../base/index.ts';
+import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
+import { discardedRangeKey, discardedRanges } from './meta-keys.ts';
+import { expireRecycled } from './recycle-bin.ts';
+import { SCHEMA_LEASE_MS } from './schema-sync.ts';
+import { isLockedByXa } from './xa-records.ts';
+
+/** A gateway learns of a schema change within its lease, so a reader of the old range may begin that much after the commit. */
+const STALE_SCHEMA_MS = 2 * SCHEMA_LEASE_MS;
+const PAGE = 64;
+
+interface RecordJson {
+  readonly start: string;
+  readonly end: string | null;
+  /** Earlier versions of Shoal use this time to decide when to destroy the range. */
+  readonly atMs: number;
+}
+
+export function recordDiscarded(transaction: Transaction, id: number, range: KeyRange): void {
+  const record: RecordJson = {
+    start: keyToBytes(range.start).toString('hex'),
+    end: range.end === undefined ? null : keyToBytes(range.end).toString('hex'),
+    atMs: physicalMsOf(transaction.startTs),
+  };
+  transaction.put(discardedRangeKey(id), Buffer.from(JSON.stringify(record)));
+}
+
+/**
+ * Destroys ranges that a failed statement has written and that nothing reads. On TiKV, that is not safe while requests for
+ * them may be under way (see `Storage.destroyRange`). It then returns false, and the caller must discard the ranges.
+ */
+export async function destroyAtOnce(storage: Storage, ranges: readonly KeyRange[]): Promise<boolean> {
+  if (storage.isTikv === true) return false;
+  for (const range of ranges) await storage.destroyRange(range);
+  return true;
+}
+
+export class DiscardedRanges {
+  readonly #storage: Storage;
+  readonly #unregister: (() => void) | undefined;
+  #collecting: Promise<unknown> | undefined;
+  #isClosed = false;
+
+  constructor(storage: Storage) {
+    this.#storage = storage;
+    // After a failure the record remains, so the next GC round retries.
+    this.#unregister = storage.garbage?.afterRound(async (safePoint) => {
+      const collecting = this.collect(earlierTs(safePoint, STALE_SCHEMA_MS));
+      this.#collecting = collecting.catch(reportIfBug);
+      await collecting;
+    });
+  }
+
+  /** Destroys the ranges that were discarded at or before `upTo`, or all of them without it. */
+  async collect(upTo?: Ts): Promise<void> {
+    // FLASHBACK deletes the records of the ranges that it takes back. The scan begins only when that is no longer possible.
+    if (upTo !== undefined) await expireRecycled(this.#storage, upTo);
+    const now = await this.#storage.currentTs();
+    const scanner = this.#storage.snapshot(now).scan(discardedRanges, {});
+    // A record is written only once, so a read below the safe point still shows whether it was committed by then.
+    const past = this.#storage.snapshot(upTo ?? now, { isWaitedFor: true });
+    try {
+      for (let page = await scanner.next(PAGE); page.length > 0; page = await scanner.next(PAGE)) {
+        for (const [key, value] of await past.batchGet(page.map((pair) => pair.key))) {
+          if (this.#isClosed) return;
+          await this.#destroy(key, JSON.parse(Buffer.from(value).toString()) as RecordJson);
+        }
+      }
+    } finally {
+      scanner.close();
+    }
+  }
+
+  async #destroy(key: Key, { start, end }: RecordJson): Promise<void> {
+    const keyOf = (hex: string): Key => keyFromBytes(Buffer.from(hex, 'hex'));
+    const range = { start: keyOf(start), ...(end === null ? {} : { end: keyOf(end) }) };
+    // DROP INDEX does not wait for writers, and an entry of the index may be the primary lock of a prepared transaction.
+    if (await isLockedByXa(this.#storage, range)) return;
+    await this.#storage.destroyRange(range);
+    const transaction = this.#storage.begin(await this.#storage.currentTs(), {
+      mode: 'optimistic',
+      maxMemoryBytes: 1 << 20,
+    });
+    transaction.delete(key);
+    await transaction.commit();
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#unregister?.();
+    await this.#collecting;
+  }
+}

@@ -1,0 +1,151 @@
+/**
+ * Explicit session locks: LOCK TABLES, FLUSH TABLES … WITH READ LOCK and LOCK INSTANCE FOR BACKUP. They apply on all
+ * SQL gateways. Each gateway has a record in the KV store, in which it lists the locks that it requests. The other
+ * gateways acquire those locks locally and then acknowledge them in their own records. A lock is granted once all have
+ * acknowledged it, and it expires with the requesting gateway's lease.
+ *
+ * Like DDL, a waiting table lock blocks new writers only for short periods, so that transactions that wrote one table
+ * and need another can finish.
+ */
+
+import { type Clock, pause, type Timers } from '../../../base/index.ts';
+import { SqlError, sqlErrors } from '../../../engine/index.ts';
+import type { ExclusiveClaim, HeldTable, MetadataLocks } from './metadata-locks.ts';
+import type { LockRecord } from './schema-records.ts';
+import type { LockWaitOptions, ServerLocks } from './server-locks.ts';
+
+const FIRST_HOLD_MS = 500;
+const MAX_HOLD_MS = 2000;
+const FIRST_LOOK_MS = 1;
+const MAX_LOOK_MS = 25;
+
+export type LockRequest = Omit<LockRecord, 'name'>;
+
+export interface SessionLock {
+  readonly name: string;
+  readonly tables: ReadonlySet<number>;
+  /** The addresses of gateways that are too old to enforce the lock. */
+  readonly heedless: readonly string[];
+  /** Must be called only once. */
+  release(): Promise<void>;
+}
+
+export interface LocalLocks {
+  readonly metadataLocks: MetadataLocks;
+  readonly serverLocks: ServerLocks;
+}
+
+/** The other gateways. */
+export interface SharedLocks {
+  /** Publishes a lock to the other gateways. */
+  announce(lock: LockRecord): Promise<void>;
+  withdraw(name: string): Promise<void>;
+  /** Resolves when all other gateways have acknowledged the lock. Rejects with 1205 on timeout. */
+  untilHeeded(name: string, untilMs: number, keepWaiting: () => void): Promise<void>;
+  /** Returns the addresses of gateways that are too old to enforce locks. */
+  heedless(): Promise<readonly string[]>;
+  readonly gatewayId: string;
+  /** Registers a callback for when the other gateways stop enforcing this gateway's locks. */
+  onLost(lost: () => boolean): void;
+}
+
+/** Acquires, or queues for, every part of a lock on this server. */
+export function claimAll({ metadataLocks, serverLocks }: LocalLocks, lock: LockRecord): ExclusiveClaim {
+  const { name, server, read = [], write = [] } = lock;
+  const claims = [
+    ...read.map((tableId) => metadataLocks.claimLock(tableId, 'read', name)),
+    ...write.map((tableId) => metadataLocks.claimLock(tableId, 'write', name)),
+    ...(server === undefined ? [] : [serverLocks.claim(server, name)]),
+  ];
+  return {
+    get isGranted() {
+      return claims.every((claim) => claim.isGranted);
+    },
+    release: () => {
+      for (const claim of claims) claim.release();
+    },
+  };
+}
+
+export interface LockKeeperOptions extends LocalLocks {
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly others: SharedLocks | undefined;
+  /** Resolves when no prepared XA transaction holds a conflicting table. */
+  untilXaEnds(conflicts: (table: HeldTable) => boolean, keepWaiting: () => void): Promise<void>;
+}
+
+export class LockKeeper {
+  readonly #options: LockKeeperOptions;
+  /** The held locks, each with the callback for its loss. */
+  readonly #kept = new Map<SessionLock, () => void>();
+  #count = 0;
+
+  constructor(options: LockKeeperOptions) {
+    this.#options = options;
+    options.others?.onLost(() => {
+      const hadLocks = this.#kept.size > 0;
+      for (const lost of this.#kept.values()) lost();
+      return hadLocks;
+    });
+  }
+
+  /** Acquires a lock. Rejects with 1205 on timeout. `lost` is called if the lock expires before it is released. */
+  async take(wish: LockRequest, patience: LockWaitOptions, lost: () => void): Promise<SessionLock> {
+    const { clock, timers } = this.#options;
+    const deadlineMs = clock.monotonicMs() + patience.timeoutMs;
+    for (let holdMs = FIRST_HOLD_MS; ; holdMs = Math.min(2 * holdMs, MAX_HOLD_MS)) {
+      const untilMs = wish.server === undefined ? Math.min(deadlineMs, clock.monotonicMs() + holdMs) : deadlineMs;
+      try {
+        return await this.#takeBy(untilMs, wish, patience, lost);
+      } catch (error) {
+        const isLate = error instanceof SqlError && error.errno === sqlErrors.lockWaitTimeout().errno;
+        if (!isLate || clock.monotonicMs() >= deadlineMs) throw error;
+        await pause(timers, Math.min(holdMs, deadlineMs - clock.monotonicMs()));
+      }
+    }
+  }
+
+  async #takeBy(untilMs: number, wish: LockRequest, patience: LockWaitOptions, lost: () => void): Promise<SessionLock> {
+    const { others } = this.#options;
+    const name = `${others?.gatewayId ?? ''}:${++this.#count}`;
+    const lock: LockRecord = { name, ...wish };
+    const claim = claimAll(this.#options, lock);
+    const release = async (): Promise<void> => {
+      this.#kept.delete(kept);
+      claim.release();
+      await others?.withdraw(name);
+    };
+    const tables = new Set([...(wish.read ?? []), ...(wish.write ?? [])]);
+    const kept: SessionLock = { name, tables, heedless: (await others?.heedless()) ?? [], release };
+    this.#kept.set(kept, lost);
+    try {
+      await others?.announce(lock);
+      await this.#untilGranted(claim, untilMs, patience);
+      await others?.untilHeeded(name, untilMs, () => patience.checkInterrupted());
+      if (tables.size > 0) await this.#untilXaEnds(wish, untilMs, patience);
+      return kept;
+    } catch (error) {
+      await release();
+      throw error;
+    }
+  }
+
+  #untilXaEnds({ read = [], write = [] }: LockRequest, untilMs: number, patience: LockWaitOptions): Promise<void> {
+    const conflicts = ({ id, mode }: HeldTable): boolean =>
+      write.includes(id) || (mode === 'write' && read.includes(id));
+    return this.#options.untilXaEnds(conflicts, () => {
+      patience.checkInterrupted();
+      if (this.#options.clock.monotonicMs() >= untilMs) throw sqlErrors.lockWaitTimeout();
+    });
+  }
+
+  async #untilGranted(claim: ExclusiveClaim, untilMs: number, patience: LockWaitOptions): Promise<void> {
+    const { clock, timers } = this.#options;
+    for (let lookMs = FIRST_LOOK_MS; !claim.isGranted; lookMs = Math.min(2 * lookMs, MAX_LOOK_MS)) {
+      patience.checkInterrupted();
+      if (clock.monotonicMs() >= untilMs) throw sqlErrors.lockWaitTimeout();
+      await pause(timers, lookMs);
+    }
+  }
+}

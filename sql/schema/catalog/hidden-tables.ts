@@ -1,0 +1,121 @@
+/**
+ * Tables that are filled before they enter the schema, by an import, CREATE TABLE … SELECT or a bulk load. Each has a
+ * record with the lease of the server that fills it, until the schema change that publishes the table deletes the record.
+ * If the statement fails or its server dies, whichever server acquires the lease deletes the rows. The new epoch keeps the
+ * table from being published after that.
+ */
+
+import { type Key, keyOf, prefixRange, reportIfBug, type TableId } from '../../../base/index.ts';
+import { type TableInfo, tableRange } from '../../../engine/index.ts';
+import type { Reader, Storage, Transaction } from '../../../tikv-lite/index.ts';
+import { destroyAtOnce, recordDiscarded } from './discarded-ranges.ts';
+import type { IdAllocator } from './id-allocator.ts';
+import { isSameLease, type JobLease, type JobLeases } from './job-lease.ts';
+import { autoIncrementKey, rowIdKey } from './meta-keys.ts';
+import { inTransaction } from './metadata-transaction.ts';
+import { SchemaLeaseError } from './registration.ts';
+import { scanAll } from './schema-loader.ts';
+
+const PREFIX = 'mshoal:hidden-table:';
+
+type TableKey = Pick<TableInfo, 'id' | 'databaseId'>;
+
+interface HiddenRecord extends TableKey, JobLease {}
+
+interface Home {
+  readonly storage: Storage;
+  readonly leases: JobLeases;
+  readonly ids: Pick<IdAllocator, 'forget'>;
+}
+
+function recordKey(id: TableId): Key {
+  return keyOf(`${PREFIX}${id}`);
+}
+
+function decode(value: Uint8Array): HiddenRecord {
+  return JSON.parse(Buffer.from(value).toString()) as HiddenRecord;
+}
+
+async function readRecord(reader: Reader, id: TableId): Promise<HiddenRecord | undefined> {
+  const value = await reader.get(recordKey(id));
+  return value && decode(value);
+}
+
+export class HiddenTables {
+  readonly #home: Home;
+  /** The tables that statements of this server are filling. */
+  readonly #filling = new Set<TableId>();
+
+  constructor(home: Home) {
+    this.#home = home;
+  }
+
+  /**
+   * Runs `fill`, which writes the rows of an unpartitioned table with a newly reserved id. It must call `publish` in the
+   * schema change that adds the table. Unless that change commits, the rows are deleted.
+   */
+  async fill<T>(
+    table: TableKey,
+    fill: (publish: (transaction: Transaction) => Promise<void>) => Promise<T>,
+  ): Promise<T> {
+    const { id } = table;
+    let mayBePublished = false;
+    this.#filling.add(id);
+    try {
+      const lease = await inTransaction(this.#home.storage, (transaction) =>
+        this.#acquire(transaction, table, undefined),
+      );
+      return await fill(async (transaction) => {
+        if (lease === undefined || !isSameLease(await readRecord(transaction, id), lease))
+          throw new SchemaLeaseError('schema-changed', 'another gateway has discarded the rows of the new table');
+        transaction.delete(recordKey(id));
+        mayBePublished = true;
+      });
+    } finally {
+      this.#filling.delete(id);
+      // If this fails, a later `collect` does it.
+      await (mayBePublished ? this.#reclaim(id) : this.#delete(table)).catch(reportIfBug);
+    }
+  }
+
+  /** Deletes the rows of the tables that no running statement is filling. */
+  async collect(): Promise<void> {
+    const { storage } = this.#home;
+    for (const { value } of await scanAll(storage.snapshot(await storage.currentTs()), prefixRange(keyOf(PREFIX)))) {
+      const { id } = decode(value);
+      if (!this.#filling.has(id)) await this.#reclaim(id);
+    }
+  }
+
+  async #acquire(
+    transaction: Transaction,
+    { id, databaseId }: TableKey,
+    found: JobLease | undefined,
+  ): Promise<HiddenRecord | undefined> {
+    const lease = await this.#home.leases.acquire(transaction, found);
+    const record = lease && { id, databaseId, ...lease };
+    if (record !== undefined) transaction.put(recordKey(id), Buffer.from(JSON.stringify(record)));
+    return record;
+  }
+
+  /** Does nothing if the table was published. Writing the record also settles a commit whose outcome is unknown. */
+  async #reclaim(id: TableId): Promise<void> {
+    const record = await inTransaction(this.#home.storage, async (transaction) => {
+      const found = await readRecord(transaction, id);
+      return found && this.#acquire(transaction, found, found);
+    });
+    if (record !== undefined) await this.#delete(record);
+  }
+
+  async #delete({ id, databaseId }: TableKey): Promise<void> {
+    const { storage, ids } = this.#home;
+    const counters = [rowIdKey(databaseId, id), autoIncrementKey(databaseId, id)];
+    for (const key of counters) ids.forget(key);
+    const isDestroyed = await destroyAtOnce(storage, [tableRange(id)]);
+    await inTransaction(storage, (transaction) => {
+      for (const key of [...counters, recordKey(id)]) transaction.delete(key);
+      // Tables and discarded ranges take their ids from one sequence, so the table's id is free for the record.
+      if (!isDestroyed) recordDiscarded(transaction, id, tableRange(id));
+    });
+  }
+}

@@ -1,0 +1,406 @@
+/**
+ * Allocates AUTO_INCREMENT values and hidden row ids. For each table, a counter in the KV store holds the highest value
+ * that may have been allocated. A server reserves ids in ranges, so they are consecutive while it runs and never repeat
+ * after a crash. A clean shutdown returns the unused part of the range.
+ *
+ * If no other server shares the counters, unused ids are also recovered after a crash: allocation resumes after the
+ * largest id in the table (`sql/schema/table/resume-ids.ts`). That must not reuse the id of a deleted row, so a watermark
+ * (`openFrom`) is stored with the counter. No committed row with an id at or above the watermark has been deleted,
+ * because the watermark is raised before such a delete.
+ *
+ * In a cluster, an explicit id may lie in another gateway's range (`peer-ranges.ts`), and a table may ask for ids in
+ * insert order instead of ranges (`ordered-ids.ts`).
+ */
+
+import { chain, type Key, reportIfBug, type ValueOrPromise } from '../../../base/index.ts';
+import type { Datum, TableInfo } from '../../../engine/index.ts';
+import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
+import { autoIncrementKey, openCounterKey } from './meta-keys.ts';
+import { inTransaction } from './metadata-transaction.ts';
+import type { IdInterval, PeerRanges, RangeOwner } from './peer-ranges.ts';
+
+/** The table option that selects ids in insert order if it is 1. */
+export const AUTO_ID_CACHE = 'auto_id_cache';
+
+const FIRST_STEP = 1_000;
+const MAX_STEP = 1_000_000;
+/** The maximum number of times a range's mark is advanced. After that the mark is dropped, and a crash may skip ids. */
+const MAX_MARKS = 16;
+/** The factor by which the number of skipped ids grows while another gateway keeps storing ids of an idle range. */
+const SKIP_GROWTH = 16n;
+
+/** The session's auto_increment_increment and auto_increment_offset, and the largest value of the column. */
+export interface IdSeries {
+  readonly increment: bigint;
+  readonly offset: bigint;
+  readonly max: bigint;
+}
+
+const UNMARKED = { openFrom: undefined };
+const EVERY_ID: IdSeries = { increment: 1n, offset: 1n, max: 2n ** 64n - 1n };
+
+interface Range {
+  /** The lowest id that can still be allocated. `last` is the last one reserved. */
+  next: bigint;
+  last: bigint;
+  /** All ids from `first` to `last` are reserved by this node. */
+  first: bigint;
+  step: bigint;
+  reserving: Promise<void> | undefined;
+  /** The crash recovery mark, or undefined if there is none. */
+  openFrom: bigint | undefined;
+  marks: number;
+  /** A statement has supplied an explicit id beyond the reserved range. */
+  isGiven: boolean;
+  /** No other gateway has reserved an id from here to `last`. */
+  exclusiveFrom: bigint;
+  /** Up to this id, other gateways can generate only the ids in `foreign`. */
+  checkedUpTo: bigint;
+  foreign: readonly IdInterval[];
+  /** The request to other gateways that is in flight. */
+  checking: Promise<void> | undefined;
+  /** How many ids the next request of another gateway skips. Generating an id resets it. */
+  skipped: bigint;
+}
+
+/** A pending change of a counter that is used without ranges. */
+interface Advance {
+  readonly update: (stored: bigint) => bigint;
+  readonly resolve: (added: IdInterval) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+/** The source of one statement's AUTO_INCREMENT values. `IdAllocator` describes the methods. */
+export interface StatementIds {
+  allocate(key: Key, series: IdSeries): ValueOrPromise<bigint>;
+  rebase(key: Key, used: bigint): ValueOrPromise<void>;
+  mark(key: Key): bigint;
+  giveBack(key: Key, mark: bigint, after: bigint): void;
+  /** Completes the `rebase` calls. It is called at the end of the statement. */
+  flush?(key: Key): ValueOrPromise<void>;
+}
+
+/** A request for `ahead` ids after `behind` (an explicit id) or after the stored counter, whichever is larger. */
+interface Reservation {
+  readonly behind: bigint;
+  readonly ahead: bigint;
+  /** The ids are visible to users, who would notice a gap after a crash. */
+  readonly isSeen: boolean;
+}
+
+/** The mark stored with a counter. It is valid while the counter equals `last`. */
+export interface OpenCounter {
+  readonly openFrom: bigint;
+  readonly last: bigint;
+}
+
+export class IdAllocator implements StatementIds, RangeOwner {
+  readonly #storage: Storage;
+  readonly #ranges = new Map<Key, Range>();
+  readonly #peers: PeerRanges | undefined;
+  readonly #isAlone: boolean;
+  /** For each counter that is being advanced, the changes for its next transaction. A statement has at most one. */
+  readonly #advances = new Map<Key, Advance[]>();
+
+  /** `peers` is undefined if no other node uses the storage. */
+  constructor(storage: Storage, peers: PeerRanges | undefined) {
+    this.#storage = storage;
+    this.#peers = peers;
+    this.#isAlone = peers === undefined;
+    peers?.serve(this);
+  }
+
+  /** Returns whether the table's ids come from `advance` instead of ranges. A single server is in order anyway. */
+  isOrdered(table: TableInfo): boolean {
+    return !this.#isAlone && table.options[AUTO_ID_CACHE] === '1';
+  }
+
+  /** Advances the table's AUTO_INCREMENT counter past an id that was stored by other means than INSERT. */
+  follow(table: TableInfo, used: bigint): ValueOrPromise<void> {
+    const key = autoIncrementKey(table.databaseId, table.id);
+    return this.isOrdered(table) ? this.raise(key, used) : this.rebase(key, used);
+  }
+
+  /**
+   * Returns the next id of a series, synchronously while the reserved range lasts. Ids start at 1. Once the column's
+   * maximum is reached, that value is returned repeatedly.
+   */
+  allocate(key: Key, series?: IdSeries): ValueOrPromise<bigint> {
+    return this.#allocate(key, series ?? EVERY_ID, series !== undefined);
+  }
+
+  /** `isSeen` means that the ids are visible to users, who would notice a gap after a crash. */
+  #allocate(key: Key, series: IdSeries, isSeen: boolean): ValueOrPromise<bigint> {
+    const range = this.#rangeOf(key);
+    const id = nextOf(series, range.next);
+    if (id <= range.last) {
+      range.next = id >= series.max ? id : behind(series, id);
+      range.skipped = 1n;
+      return id;
+    }
+    const needed = id - range.last;
+    const ahead = range.step > needed ? range.step : needed;
+    return this.#reserve(key, range, { behind: 0n, ahead, isSeen }).then(() => this.#allocate(key, series, isSeen));
+  }
+
+  /**
+   * Makes later ids larger than `used`, which a statement supplied explicitly. Dumps supply thousands of explicit ids,
+   * so from the second one on a range after it is reserved as well.
+   */
+  rebase(key: Key, used: bigint): ValueOrPromise<void> {
+    const peers = this.#peers;
+    const rebased = this.#rebaseOwn(key, used);
+    return peers === undefined ? rebased : chain(rebased, () => this.#excludeFromPeers(peers, key, used));
+  }
+
+  #rebaseOwn(key: Key, used: bigint): ValueOrPromise<void> {
+    const range = this.#rangeOf(key);
+    if (used < range.next) return;
+    if (used <= range.last) {
+      range.next = used + 1n;
+      return;
+    }
+    if (range.reserving !== undefined) return range.reserving.then(() => this.#rebaseOwn(key, used));
+    const ahead = range.isGiven ? range.step : 0n;
+    range.isGiven = true;
+    return this.#reserve(key, range, { behind: used, ahead, isSeen: true });
+  }
+
+  /** Ensures that no other gateway generates `used` from now on. */
+  #excludeFromPeers(peers: PeerRanges, key: Key, used: bigint): ValueOrPromise<void> {
+    const range = this.#rangeOf(key);
+    if (used >= range.exclusiveFrom && used <= range.last) return;
+    if (used <= range.checkedUpTo && !range.foreign.some(({ first, last }) => first <= used && used <= last)) return;
+    if (range.checking !== undefined) return range.checking.then(() => this.#excludeFromPeers(peers, key, used));
+    range.checking = this.#askPeers(peers, key, range, used).finally(() => {
+      range.checking = undefined;
+    });
+    return range.checking;
+  }
+
+  async #askPeers(peers: PeerRanges, key: Key, range: Range, used: bigint): Promise<void> {
+    // A gateway that shuts down returns its range only if the counter is unchanged, so changing it prevents that.
+    const step = (await peers.peers()).length > 0 ? 1n : 0n;
+    const counter = await this.#change(key, UNMARKED, (stored) => (used > stored ? used : stored + step));
+    range.foreign = await peers.skip(key, used);
+    range.checkedUpTo = counter;
+  }
+
+  /**
+   * Skips an id that another gateway is about to store. If that happens repeatedly while the range is not used here, as
+   * when a dump is loaded, more and more ids are skipped, so that few requests are needed.
+   */
+  async skip(key: Key, id: bigint): Promise<IdInterval> {
+    const range = this.#ranges.get(key);
+    if (range === undefined) return { first: 1n, last: 0n };
+    // The statement that is reserving reports a failure.
+    await range.reserving?.catch(reportIfBug);
+    if (range.next <= id && id <= range.last) {
+      range.next = id + range.skipped > range.last ? range.last + 1n : id + range.skipped;
+      if (range.skipped < MAX_STEP) range.skipped *= SKIP_GROWTH;
+      // Otherwise a mix of explicit and generated ids would use up ever larger ranges.
+      if (range.next > range.last) range.step = BigInt(FIRST_STEP);
+    }
+    // The other gateway takes the lower ids to be used, so they must not be given back.
+    range.first = range.next;
+    return { first: range.next, last: range.last };
+  }
+
+  /**
+   * Changes the stored counter without keeping a range, and returns the ids that were added to it. Changes that arrive
+   * while a transaction is running share the next one. They cannot join the running one, because it may have committed
+   * before they were requested.
+   */
+  advance(key: Key, update: (stored: bigint) => bigint): Promise<IdInterval> {
+    return new Promise((resolve, reject) => {
+      const waiting = this.#advances.get(key);
+      if (waiting === undefined) void this.#runAdvances(key, [{ update, resolve, reject }]);
+      else waiting.push({ update, resolve, reject });
+    });
+  }
+
+  async #runAdvances(key: Key, first: readonly Advance[]): Promise<void> {
+    const waiting: Advance[] = [];
+    this.#advances.set(key, waiting);
+    for (let batch = first; batch.length > 0; batch = waiting.splice(0)) {
+      const added = new Map<Advance, IdInterval>();
+      const applyAll = (stored: bigint): bigint =>
+        batch.reduce((counter, advance) => {
+          const last = advance.update(counter);
+          added.set(advance, { first: counter + 1n, last });
+          return last > counter ? last : counter;
+        }, stored);
+      try {
+        await this.#change(key, UNMARKED, applyAll);
+        for (const [{ resolve }, interval] of added) resolve(interval);
+      } catch (error) {
+        for (const { reject } of batch) reject(error);
+      }
+    }
+    this.#advances.delete(key);
+  }
+
+  /** Raises the stored counter to at least `used`, without reserving a range. */
+  async raise(key: Key, used: bigint): Promise<void> {
+    await this.advance(key, () => used);
+  }
+
+  /** Returns the allocator's position, for `giveBack`. */
+  mark(key: Key): bigint {
+    return this.#ranges.get(key)?.next ?? 0n;
+  }
+
+  /**
+   * Returns an unused id by moving the position from `after` back to `mark`. Does nothing if another id was allocated
+   * meanwhile.
+   */
+  giveBack(key: Key, mark: bigint, after: bigint): void {
+    const range = this.#ranges.get(key);
+    if (range !== undefined && range.next === after && mark >= range.first) range.next = mark;
+  }
+
+  /**
+   * Must be called before a row is deleted, with its id or the largest of several. It is asynchronous only when the
+   * mark must advance.
+   */
+  release(key: Key, id: bigint): ValueOrPromise<void> {
+    const range = this.#ranges.get(key);
+    if (range?.openFrom === undefined || id < range.openFrom) return;
+    return this.#moveMark(key, range);
+  }
+
+  async #moveMark(key: Key, range: Range): Promise<void> {
+    const openFrom = ++range.marks > MAX_MARKS ? undefined : range.next;
+    await this.#change(key, { ...range, openFrom }, (stored) => stored);
+    range.openFrom = openFrom;
+  }
+
+  /**
+   * The next value as SHOW CREATE TABLE and information_schema show it. It is above the ids of all gateways, so DDL can
+   * carry it over to a copy of the table.
+   */
+  peek(key: Key): ValueOrPromise<bigint> {
+    const range = this.#ranges.get(key);
+    if (this.#isAlone && range !== undefined && range.next <= range.last) return range.next;
+    return chain(this.#storage.getLatest(key), (value) => {
+      const stored = parseCounter(value);
+      return range !== undefined && (range.last === stored || range.next > stored) ? range.next : stored + 1n;
+    });
+  }
+
+  /** Forgets cached ranges (the table was dropped, truncated or rebased by DDL). */
+  forget(key: Key): void {
+    this.#ranges.delete(key);
+  }
+
+  forgetAll(): void {
+    this.#ranges.clear();
+  }
+
+  /** Returns the unused reserved ids to the store. */
+  async close(): Promise<void> {
+    for (const [key, range] of this.#ranges) {
+      if (range.next > range.last && range.openFrom === undefined) continue;
+      const used = range.next > range.last ? range.last : range.next - 1n;
+      await this.#change(key, { ...range, openFrom: undefined }, (stored) => (stored === range.last ? used : stored));
+    }
+    this.#ranges.clear();
+  }
+
+  #rangeOf(key: Key): Range {
+    let range = this.#ranges.get(key);
+    if (range === undefined) {
+      const step = BigInt(FIRST_STEP);
+      const unmarked = { openFrom: undefined, marks: 0 };
+      const shared = { exclusiveFrom: 1n, checkedUpTo: 0n, foreign: [], checking: undefined, skipped: 1n };
+      range = { next: 1n, last: 0n, first: 1n, step, reserving: undefined, isGiven: false, ...unmarked, ...shared };
+      this.#ranges.set(key, range);
+    }
+    return range;
+  }
+
+  #reserve(key: Key, range: Range, wanted: Reservation): Promise<void> {
+    range.reserving ??= this.#reserveNow(key, range, wanted).finally(() => {
+      range.reserving = undefined;
+    });
+    return range.reserving;
+  }
+
+  async #reserveNow(key: Key, range: Range, { behind, ahead, isSeen }: Reservation): Promise<void> {
+    const opened = { openFrom: range.openFrom };
+    let before = 0n;
+    let from = 0n;
+    const last = await this.#change(key, opened, (stored) => {
+      before = stored;
+      from = behind > stored ? behind : stored;
+      if (isSeen && ahead > 0n && this.#isAlone)
+        opened.openFrom = range.openFrom ?? (from === range.last ? range.next : from + 1n);
+      return from + ahead;
+    });
+    if (range.openFrom === undefined) range.marks = 0;
+    range.openFrom = opened.openFrom;
+    if (before !== range.last) {
+      range.first = from + 1n;
+      range.exclusiveFrom = before + 1n;
+    }
+    if (before === range.checkedUpTo) range.checkedUpTo = last;
+    if (from !== range.last) range.next = from + 1n;
+    range.last = last;
+    if (ahead > 0n) range.step = range.step * 2n > BigInt(MAX_STEP) ? BigInt(MAX_STEP) : range.step * 2n;
+  }
+
+  /** Updates the stored counter, and stores `range.openFrom` with it. `update` may change that field. */
+  #change(
+    key: Key,
+    range: { readonly openFrom: bigint | undefined },
+    update: (stored: bigint) => bigint,
+  ): Promise<bigint> {
+    return inTransaction(this.#storage, async (transaction) => {
+      const stored = parseCounter(await transaction.get(key));
+      const last = update(stored);
+      if (last !== stored) transaction.put(key, encodeCounter(last));
+      if (this.#isAlone) await writeMark(transaction, openCounterKey(key), range.openFrom, last);
+      return last;
+    });
+  }
+}
+
+async function writeMark(
+  transaction: Transaction,
+  key: Key,
+  openFrom: bigint | undefined,
+  last: bigint,
+): Promise<void> {
+  if (openFrom !== undefined) transaction.put(key, Buffer.from(`${openFrom} ${last}`, 'latin1'));
+  else if ((await transaction.get(key)) !== undefined) transaction.delete(key);
+}
+
+export function parseMark(value: Uint8Array): OpenCounter {
+  const [openFrom = '0', last = '0'] = Buffer.from(value).toString('latin1').split(' ');
+  return { openFrom: BigInt(openFrom), last: BigInt(last) };
+}
+
+/** The first id of the series that is not below `from`. */
+export function nextOf({ increment, offset, max }: IdSeries, from: bigint): bigint {
+  if (increment === 1n) return from < max ? from : max;
+  const id = from <= offset ? offset : ((from - offset + increment - 1n) / increment) * increment + offset;
+  return id < max ? id : max;
+}
+
+/** Returns the position after `id`. MySQL ignores an offset larger than the increment here, but not in `nextOf`. */
+function behind({ increment, offset }: IdSeries, id: bigint): bigint {
+  return offset <= increment ? id + increment : (id / increment + 1n) * increment;
+}
+
+/** Converts an explicit id to an integer. AUTO_INCREMENT columns may have a floating-point type. */
+export function wholeId(id: Datum): bigint {
+  return typeof id === 'bigint' ? id : BigInt(Math.trunc(Number(id)));
+}
+
+export function parseCounter(value: Uint8Array | undefined): bigint {
+  return value === undefined ? 0n : BigInt(Buffer.from(value).toString('latin1'));
+}
+
+export function encodeCounter(value: bigint): Buffer {
+  return Buffer.from(value.toString(), 'latin1');
+}

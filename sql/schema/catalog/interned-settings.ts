@@ -1,0 +1,107 @@
+/**
+ * Assigns numbers to the combinations of session settings (sql_mode, character sets, ...) that the binlog logs with
+ * each transaction. A cluster has few distinct combinations, which the code calls "kinds". Each is stored once in an
+ * immutable KV record, and a transaction's changes carry only its number (`Transaction.beginStatement`).
+ */
+
+import { type Key, type KeyRange, keyOf, prefixRange, reportIfBug } from '../../../base/index.ts';
+import { MAX_SESSION_KIND, type Reader, type Storage } from '../../../tikv-lite/index.ts';
+import { inTransaction } from './metadata-transaction.ts';
+
+const PREFIX = 'mshoal:binlog:session:';
+const KINDS: KeyRange = prefixRange(keyOf(PREFIX));
+
+/** System variables by name, in the same form as `DdlJob.session`. */
+export type SessionSettings = Readonly<Record<string, string | number | null>>;
+
+/**
+ * A pseudo-variable for the client's collation, if it is neither the connection collation nor the default of the client
+ * character set.
+ */
+export const CLIENT_COLLATION = 'client_collation';
+
+function kindKey(number: number): Key {
+  return keyOf(`${PREFIX}${String(number).padStart(3, '0')}`);
+}
+
+/** Returns the number in the key of an interned settings record, or undefined for any other key. */
+export function sessionKindOfKey(key: Key): number | undefined {
+  return key.startsWith(PREFIX) ? Number(key.slice(PREFIX.length)) : undefined;
+}
+
+export function decodeSessionKind(value: Uint8Array): SessionSettings {
+  return JSON.parse(Buffer.from(value).toString()) as SessionSettings;
+}
+
+/** Returns all interned settings by number. */
+export async function readSessionKinds(reader: Reader): Promise<ReadonlyMap<number, SessionSettings>> {
+  const scanner = reader.scan(KINDS, { limit: MAX_SESSION_KIND });
+  try {
+    const pairs = await scanner.next(MAX_SESSION_KIND);
+    return new Map(pairs.map(({ key, value }) => [sessionKindOfKey(key) ?? 0, decodeSessionKind(value)]));
+  } finally {
+    scanner.close();
+  }
+}
+
+/** Sessions with the same settings share the object. */
+export class SessionKind {
+  readonly settings: SessionSettings;
+  /** 0 until a number is assigned. Until then, each transaction writes the settings in a binlog metadata record. */
+  number = 0;
+
+  constructor(settings: SessionSettings) {
+    this.settings = settings;
+  }
+}
+
+/** The cache is cleared when it reaches this size. */
+const MAX_KNOWN = 4096;
+
+export class SessionKinds {
+  readonly #storage: Storage;
+  readonly #known = new Map<string, SessionKind>();
+  #numbering: Promise<void> = Promise.resolve();
+  /** The binlog's event format, as last read. */
+  eventFormat = 1;
+
+  constructor(storage: Storage) {
+    this.#storage = storage;
+  }
+
+  of(settings: SessionSettings): SessionKind {
+    const name = JSON.stringify(settings);
+    let kind = this.#known.get(name);
+    if (kind === undefined) {
+      kind = new SessionKind(settings);
+      if (this.#known.size >= MAX_KNOWN) this.#known.clear();
+      this.#known.set(name, kind);
+      this.#number(kind, name);
+    }
+    return kind;
+  }
+
+  /** Resolves when no number assignment is pending. */
+  settled(): Promise<void> {
+    return this.#numbering;
+  }
+
+  /**
+   * Assigns a number in the background. If that fails or the numbers are exhausted, transactions keep writing the full
+   * settings.
+   */
+  #number(kind: SessionKind, name: string): void {
+    const numbered = async (): Promise<void> => {
+      let number = 0;
+      await inTransaction(this.#storage, async (transaction) => {
+        const taken = await readSessionKinds(transaction);
+        const same = [...taken].find(([, settings]) => JSON.stringify(settings) === name);
+        number = same?.[0] ?? taken.size + 1;
+        if (same !== undefined || number > MAX_SESSION_KIND) return;
+        transaction.put(kindKey(number), Buffer.from(name));
+      });
+      if (number <= MAX_SESSION_KIND) kind.number = number;
+    };
+    this.#numbering = this.#numbering.then(numbered).catch(reportIfBug);
+  }
+}

@@ -1,0 +1,53 @@
+/** Lists and cancels the DDL jobs of the cluster. */
+
+import type { KeyRange } from '../../../base/index.ts';
+import type { Storage } from '../../../tikv-lite/index.ts';
+import { type DdlJob, decodeJob, encodeJob, hasEnded } from './ddl-job.ts';
+import { endedJobKey, endedJobs, runningJobKey, runningJobs } from './meta-keys.ts';
+import { inTransaction } from './metadata-transaction.ts';
+
+const PAGE = 256;
+
+/** Returns running jobs, then finished ones, each newest first. */
+export async function listJobs(storage: Storage): Promise<readonly DdlJob[]> {
+  const running = await runningJobsOf(storage);
+  return [...running.toReversed(), ...(await read(storage, endedJobs, true))];
+}
+
+export function runningJobsOf(storage: Storage): Promise<readonly DdlJob[]> {
+  return read(storage, runningJobs, false);
+}
+
+async function read(storage: Storage, range: KeyRange, reverse: boolean): Promise<readonly DdlJob[]> {
+  const scanner = storage.snapshot(await storage.currentTs()).scan(range, { reverse });
+  const jobs: DdlJob[] = [];
+  try {
+    for (;;) {
+      const page = await scanner.next(PAGE);
+      if (page.length === 0) return jobs;
+      for (const { value } of page) jobs.push(decodeJob(value));
+    }
+  } finally {
+    scanner.close();
+  }
+}
+
+/** Asks the job's owner to roll it back. Returns TiDB's result string: 'successful' or an error message. */
+export function cancelJob(storage: Storage, id: number): Promise<string> {
+  return inTransaction(storage, async (transaction) => {
+    const stored = await transaction.get(runningJobKey(id));
+    const job = stored && decodeJob(stored);
+    if (job === undefined || hasEnded(job)) {
+      return (await transaction.get(endedJobKey(id))) === undefined
+        ? `error: [ddl:8224]DDL Job:${id} not found`
+        : `error: [ddl:8225]This job:${id} is finished, so can't be cancelled`;
+    }
+    transaction.put(runningJobKey(id), encodeJob({ ...job, state: 'cancelling' }));
+    return 'successful';
+  });
+}
+
+/** Returns whether a DDL job that a replication channel began is still running. */
+export async function hasReplicatedJob(storage: Storage, channel: string): Promise<boolean> {
+  return (await runningJobsOf(storage)).some(({ replicated }) => replicated?.channel === channel);
+}

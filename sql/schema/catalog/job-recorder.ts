@@ -1,0 +1,202 @@
+/**
+ * Writes the DDL job record of a statement along with each of its schema changes. If the statement needs only one
+ * change, the job is already finished when the record first appears.
+ */
+
+import { type DatabaseInfo, sqlErrors, type TableInfo } from '../../../engine/index.ts';
+import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
+import type { TextNote } from './binlog-records.ts';
+import { type DdlJob, decodeJob, encodeJob, hasEnded, type JobState, type LoggedForm } from './ddl-job.ts';
+import { isSameLease } from './job-lease.ts';
+import { endedJobKey, runningJobKey } from './meta-keys.ts';
+import { inTransaction } from './metadata-transaction.ts';
+import { beginStep, finishStep } from './replica-progress.ts';
+import type { TouchedSchema } from './schema-history.ts';
+
+/** The fields of a job that are known before it starts. */
+export type Statement = Pick<
+  DdlJob,
+  'type' | 'query' | 'session' | 'createMs' | 'owner' | 'connectionId' | 'replicated'
+>;
+
+/** The fields of a job that a schema change or a progress report updates. */
+export type JobProgress = Partial<Pick<DdlJob, 'state' | 'schemaState' | 'rowCount' | 'error' | 'work'>>;
+
+/** A change of the schema that is about to commit. */
+export interface PendingChange {
+  readonly transaction: Transaction;
+  readonly versionBefore: number;
+  readonly version: number;
+  readonly nowMs: number;
+  readonly touched: TouchedSchema;
+  /** Looks up a database as it will be after the change. `table` does the same for tables. */
+  database(id: number): DatabaseInfo | undefined;
+  table(id: number): TableInfo | undefined;
+  allocateId(): number;
+}
+
+export class JobRecorder {
+  readonly #statement: Statement;
+  #job: DdlJob | undefined;
+  #pending: DdlJob | undefined;
+  #ownId: number | undefined;
+  #logged: LoggedForm | undefined;
+  #progress: JobProgress = { state: 'synced', schemaState: 'public' };
+
+  constructor(statement: Statement) {
+    this.#statement = statement;
+  }
+
+  get query(): string {
+    return this.#statement.query;
+  }
+
+  /**
+   * Sets what the binlog contains instead of the statement's text. Call it before the change that makes the job public.
+   */
+  logAs(logged: LoggedForm | undefined): void {
+    this.#logged = logged;
+  }
+
+  get logged(): LoggedForm | undefined {
+    return this.#logged;
+  }
+
+  /** The binlog record for a statement that changed nothing, or undefined if there is nothing to log. */
+  get text(): TextNote | undefined {
+    const { query, session: variables, connectionId } = this.#statement;
+    const text = this.#logged === undefined ? query : this.#logged.statements[0];
+    if (text === undefined || this.#logged?.hasRows === true) return undefined;
+    const { database } = variables;
+    return { kind: 'query', text, database: database == null ? undefined : String(database), variables, connectionId };
+  }
+
+  /** Returns a recorder for a follow-up statement of this one. */
+  leadingTo(statement: Pick<Statement, 'type' | 'query'>): JobRecorder {
+    return new JobRecorder({ ...this.#statement, replicated: undefined, ...statement });
+  }
+
+  /** The job as last committed. */
+  get job(): DdlJob | undefined {
+    return this.#job;
+  }
+
+  /** Continues an orphaned job. This server must already be its owner. */
+  adopt(job: DdlJob): void {
+    this.#job = job;
+    const { state, schemaState, rowCount, work } = job;
+    this.#progress = { state, schemaState, rowCount, work };
+  }
+
+  /**
+   * Returns the job id, so that the first change can store it in the schema. Call it once per attempt of the change.
+   */
+  idFor(schema: { allocateId(): number }): number {
+    if (this.#job !== undefined) return this.#job.id;
+    this.#ownId = schema.allocateId();
+    return this.#ownId;
+  }
+
+  /** Sets the progress that the next schema change will record. */
+  reach(progress: JobProgress): void {
+    this.#progress = { ...this.#progress, ...progress };
+  }
+
+  /**
+   * Writes the job record in the transaction of a schema change and returns the job id. It may be repeated until
+   * `committed` is called. Throws 8214 if the job was cancelled.
+   */
+  async write(change: PendingChange): Promise<number> {
+    const { transaction, version, versionBefore, nowMs } = change;
+    const known = this.#job;
+    const state = this.#progress.state ?? 'synced';
+    if (known !== undefined && !hasEnded(known)) await checkOwner(transaction, known, state);
+    const id = known?.id ?? this.#ownId ?? change.allocateId();
+    const { work, ...progress } = this.#progress;
+    const job: DdlJob = {
+      ...(known ?? { ...this.#statement, id, ...subjectOf(change), versionBefore, rowCount: 0 }),
+      ...progress,
+      logged: this.#logged,
+      state,
+      schemaState: this.#progress.schemaState ?? 'public',
+      versionAfter: version,
+      startMs: known?.startMs ?? nowMs,
+      endMs: hasEnded({ state }) ? nowMs : 0,
+      work: hasEnded({ state }) ? undefined : work,
+    };
+    this.#pending = job;
+    await moveReplica(transaction, job, known);
+    putJob(transaction, job, known);
+    return id;
+  }
+
+  committed(): void {
+    this.#job = this.#pending;
+  }
+
+  /** Persists the progress of a running job. Throws 8214 if the job was cancelled. */
+  async report(storage: Storage, progress: JobProgress): Promise<void> {
+    this.reach(progress);
+    const known = this.#job;
+    if (known === undefined) return;
+    const next: DdlJob = { ...known, ...this.#progress, ...progress };
+    const job = hasEnded(next) ? { ...next, work: undefined } : next;
+    await inTransaction(storage, async (transaction) => {
+      await checkOwner(transaction, known, job.state);
+      await moveReplica(transaction, job, known);
+      putJob(transaction, job, known);
+    });
+    this.#job = job;
+  }
+}
+
+/** Thrown when this server no longer owns the job. Another server has resumed or finished it, or will do so. */
+export class JobLost extends Error {
+  override readonly name = 'JobLost';
+}
+
+/** Rethrows the error. `JobLost` becomes a SQL error that says the outcome is unknown. */
+export function explainLostJob(error: unknown): never {
+  if (!(error instanceof JobLost)) throw error;
+  throw sqlErrors.errorDuringCommit(149, `${error.message}: see ADMIN SHOW DDL JOBS`);
+}
+
+/** A replicated job starts only while its applier owns the channel, and moves the channel's position as it succeeds. */
+async function moveReplica(transaction: Transaction, job: DdlJob, before: DdlJob | undefined): Promise<void> {
+  if (job.replicated === undefined) return;
+  if (before === undefined) await beginStep(transaction, job.replicated);
+  if (job.state === 'synced') await finishStep(transaction, job.replicated);
+}
+
+async function checkOwner(transaction: Transaction, job: DdlJob, next: JobState): Promise<void> {
+  const stored = await transaction.get(runningJobKey(job.id));
+  const current = stored && decodeJob(stored);
+  if (current === undefined || !isSameLease(current, job))
+    throw new JobLost(`job ${job.id} is no longer owned by this server`);
+  const goesBack = next === 'rollingback' || next === 'rollback done' || next === 'cancelled';
+  if (current.state === 'cancelling' && !goesBack) throw sqlErrors.cancelledDdlJob();
+}
+
+/** Writes a job record. Running and finished jobs are stored in different key ranges. */
+export function putJob(transaction: Transaction, job: DdlJob, before: DdlJob | undefined): void {
+  const key = hasEnded(job) ? endedJobKey(job.id) : runningJobKey(job.id);
+  if (before !== undefined && hasEnded(before) !== hasEnded(job)) {
+    transaction.delete(hasEnded(before) ? endedJobKey(job.id) : runningJobKey(job.id));
+  }
+  transaction.put(key, encodeJob(job));
+}
+
+/** Returns the object that the job changes: its database, or else its first table. A renamed table has its new name. */
+function subjectOf(change: PendingChange): Pick<DdlJob, 'databaseId' | 'database' | 'tableId' | 'table'> {
+  const { databases, tables } = change.touched;
+  const [databaseId = 0] = databases.keys();
+  if (databases.size > 0) {
+    const database = change.database(databaseId) ?? databases.get(databaseId);
+    return { databaseId, database: database?.name ?? '', tableId: 0, table: '' };
+  }
+  const ids = [...tables.keys()];
+  const tableId = ids.find((id) => change.table(id) !== undefined) ?? ids[0] ?? 0;
+  const table = change.table(tableId) ?? tables.get(tableId)?.before;
+  const owner = table === undefined ? undefined : change.database(table.databaseId);
+  return { databaseId: table?.databaseId ?? 0, database: owner?.name ?? '', tableId, table: table?.name ?? '' };
+}

@@ -1,0 +1,403 @@
+/**
+ * Encodes database and table definitions as JSON with TiDB's field names, so that TiDB tools can read the schema.
+ * Fields that TiDB lacks are stored under `shoal`.
+ */
+
+import type { ColumnId, DatabaseId, IndexId, TableId } from '../../../base/index.ts';
+import {
+  type CheckInfo,
+  type ColumnDefault,
+  type ColumnInfo,
+  type DatabaseInfo,
+  DateTime,
+  type Datum,
+  type FieldType,
+  type ForeignKeyInfo,
+  type IndexInfo,
+  identityOf,
+  type SchemaState,
+  type TableInfo,
+  type ViewInfo,
+} from '../../../engine/index.ts';
+import { datumFromText, datumToText } from './datum-text.ts';
+import { decodePartitioning, encodePartitioning, type PartitioningJson } from './partition-json.ts';
+import { decodeType, encodeType, hasNoDefault, type TypeJson, withoutDefault } from './type-json.ts';
+
+interface NameJson {
+  readonly O: string;
+  readonly L: string;
+}
+
+interface DatabaseJson {
+  readonly id: number;
+  readonly db_name: NameJson;
+  readonly charset: string;
+  readonly collate: string;
+  readonly state: number;
+  readonly policy_ref_info?: { readonly id: number; readonly name: NameJson };
+}
+
+interface ColumnJson {
+  readonly id: number;
+  readonly name: NameJson;
+  readonly offset: number;
+  readonly origin_default: string | null;
+  readonly default: string | null;
+  /** Only for TIMESTAMP, and absent in columns of earlier versions. */
+  readonly default_utc?: string | null;
+  readonly default_is_expr: boolean;
+  readonly has_default: boolean;
+  readonly generated_expr_string: string;
+  readonly generated_stored: boolean;
+  readonly type: TypeJson;
+  readonly state: number;
+  readonly comment: string;
+  readonly hidden: boolean;
+  readonly auto_increment: boolean;
+  readonly auto_random?: ColumnInfo['autoRandom'];
+  readonly on_update_now: boolean;
+}
+
+interface IndexJson {
+  readonly id: number;
+  readonly idx_name: NameJson;
+  readonly idx_cols: readonly {
+    readonly name: NameJson;
+    readonly offset: number;
+    readonly length: number;
+    readonly desc: boolean;
+  }[];
+  readonly state: number;
+  readonly comment: string;
+  readonly index_type: number;
+  readonly is_unique: boolean;
+  readonly is_primary: boolean;
+  readonly is_invisible: boolean;
+}
+
+interface TableJson {
+  readonly id: number;
+  readonly name: NameJson;
+  readonly charset: string;
+  readonly collate: string;
+  readonly cols: readonly ColumnJson[];
+  readonly index_info: readonly IndexJson[];
+  readonly constraint_info: readonly CheckInfo[];
+  readonly fk_info: readonly ForeignKeyInfo[];
+  readonly state: number;
+  readonly pk_is_handle: boolean;
+  readonly is_common_handle: boolean;
+  readonly common_handle_version: number;
+  readonly comment: string;
+  readonly auto_inc_id: number;
+  /** Earlier versions kept these two in `shoal.options`, where they have no effect. */
+  readonly shard_row_id_bits?: number;
+  readonly pre_split_regions?: number;
+  readonly max_col_id: number;
+  readonly max_idx_id: number;
+  readonly update_timestamp: string;
+  readonly view: ViewInfo | null;
+  readonly partition?: PartitioningJson;
+  readonly shoal: {
+    readonly createTime: number;
+    readonly options: Readonly<Record<string, string>>;
+    /** The ids of the hidden columns of functional indexes. A column that is only `hidden` is an INVISIBLE column. */
+    readonly expressions?: readonly number[];
+    /** By column id: the types of the elements of multi-valued indexes. */
+    readonly elements?: Readonly<Record<string, TypeJson>>;
+    /** By column id: the declared types of columns that are stored as bytes. */
+    readonly declaredTypes?: Readonly<Record<string, string>>;
+    /** By column id: the reference systems of spatial columns. */
+    readonly srids?: Readonly<Record<string, number>>;
+    /** The ids of the columns with an explicit collation. */
+    readonly collated?: readonly number[];
+    /** The ids of the indexes that were created implicitly for foreign keys. */
+    readonly implied?: readonly number[];
+    /** The ids of the FULLTEXT indexes that have stored entries. */
+    readonly words?: readonly number[];
+    /** The ids of the FULLTEXT indexes that use the ngram parser. */
+    readonly ngrams?: readonly number[];
+    /** The ids of the FULLTEXT indexes that have entries for stopwords. */
+    readonly stopwords?: readonly number[];
+    /** By index id: the entry formats of the SPATIAL indexes that have entries. */
+    readonly spatial?: Readonly<Record<string, number>>;
+    /** Ids of the indexes whose definitions say USING BTREE. */
+    readonly btree?: readonly number[];
+    readonly filledFrom?: number;
+    /** Defaults to the table's id. */
+    readonly identity?: number;
+    readonly job?: number;
+    readonly notesId?: number;
+  };
+}
+
+const states: readonly SchemaState[] = [
+  'none',
+  'delete-only',
+  'write-only',
+  'write-reorganization',
+  'delete-reorganization',
+  'public',
+];
+const indexKinds: readonly IndexInfo['kind'][] = ['btree', 'hash', 'fulltext', 'spatial', 'array'];
+
+function nameJson(name: string): NameJson {
+  return { O: name, L: name.toLowerCase() };
+}
+
+function stateOf(number: number): SchemaState {
+  return states[number] ?? 'none';
+}
+
+function toBytes(json: unknown): Buffer {
+  return Buffer.from(JSON.stringify(json), 'utf8');
+}
+
+function fromBytes(bytes: Uint8Array): unknown {
+  return JSON.parse(Buffer.from(bytes).toString('utf8'));
+}
+
+export function encodeDatabase(info: DatabaseInfo): Buffer {
+  const json: DatabaseJson = {
+    id: info.id,
+    db_name: nameJson(info.name),
+    charset: info.charset,
+    collate: info.collation,
+    state: states.indexOf('public'),
+    ...(info.placement === undefined
+      ? {}
+      : { policy_ref_info: { id: info.placement.id, name: nameJson(info.placement.name) } }),
+  };
+  return toBytes(json);
+}
+
+export function decodeDatabase(bytes: Uint8Array): DatabaseInfo {
+  const json = fromBytes(bytes) as DatabaseJson;
+  const policy = json.policy_ref_info;
+  return {
+    id: json.id as DatabaseId,
+    name: json.db_name.O,
+    charset: json.charset,
+    collation: json.collate,
+    ...(policy === undefined ? {} : { placement: { id: policy.id, name: policy.name.O } }),
+  };
+}
+
+/* ------------------------------------------------------------------ tables */
+
+export function encodeTable(info: TableInfo): Buffer {
+  const implied = info.indexes.filter((index) => index.implied === true).map(({ id }) => id);
+  const btree = info.indexes.filter((index) => index.namesBtree === true).map(({ id }) => id);
+  const words = info.indexes.filter((index) => index.hasWords === true).map(({ id }) => id);
+  const stopwords = info.indexes.filter((index) => index.hasStopwords === true).map(({ id }) => id);
+  const ngrams = info.indexes.filter((index) => index.parser === 'ngram').map(({ id }) => id);
+  const spatial = info.indexes.flatMap(({ id, spatialFormat }) =>
+    spatialFormat === undefined ? [] : [[id, spatialFormat] as const],
+  );
+  const declared = info.columns.flatMap(({ id, declaredType }) =>
+    declaredType === undefined ? [] : [[id, declaredType] as const],
+  );
+  const srids = info.columns.flatMap(({ id, type }) =>
+    type.geometry?.srid === undefined ? [] : [[id, type.geometry.srid] as const],
+  );
+  const elements = info.columns.flatMap(({ id, elementType }) =>
+    elementType === undefined ? [] : [[id, encodeType(elementType)] as const],
+  );
+  const collated = info.columns.filter((column) => column.namesCollation === true).map(({ id }) => id);
+  const expressions = info.columns.filter((column) => column.isIndexExpression === true).map(({ id }) => id);
+  const json: TableJson = {
+    id: info.id,
+    name: nameJson(info.name),
+    charset: info.charset,
+    collate: info.collation,
+    cols: info.columns.map(encodeColumn),
+    index_info: info.indexes.map((index) => encodeIndex(info, index)),
+    constraint_info: info.checks,
+    fk_info: info.foreignKeys,
+    state: states.indexOf(info.state),
+    pk_is_handle: info.pkIsHandle,
+    is_common_handle: info.isCommonHandle,
+    common_handle_version: info.isCommonHandle ? 1 : 0,
+    comment: info.comment,
+    auto_inc_id: info.autoIncrementStart,
+    ...(info.shardRowIdBits === undefined ? {} : { shard_row_id_bits: info.shardRowIdBits }),
+    ...(info.preSplitRegions === undefined ? {} : { pre_split_regions: info.preSplitRegions }),
+    max_col_id: info.nextColumnId - 1,
+    max_idx_id: info.nextIndexId - 1,
+    update_timestamp: info.updateTs,
+    view: info.view ?? null,
+    ...(info.partitioning === undefined ? {} : { partition: encodePartitioning(info.partitioning) }),
+    shoal: {
+      createTime: info.createTime,
+      options: info.options,
+      ...(implied.length > 0 ? { implied } : {}),
+      ...(btree.length > 0 ? { btree } : {}),
+      ...(words.length > 0 ? { words } : {}),
+      ...(stopwords.length > 0 ? { stopwords } : {}),
+      ...(ngrams.length > 0 ? { ngrams } : {}),
+      ...(spatial.length > 0 ? { spatial: Object.fromEntries(spatial) } : {}),
+      ...(expressions.length > 0 ? { expressions } : {}),
+      ...(elements.length > 0 ? { elements: Object.fromEntries(elements) } : {}),
+      ...(declared.length > 0 ? { declaredTypes: Object.fromEntries(declared) } : {}),
+      ...(srids.length > 0 ? { srids: Object.fromEntries(srids) } : {}),
+      ...(collated.length > 0 ? { collated } : {}),
+      ...(info.filledFrom === undefined ? {} : { filledFrom: info.filledFrom }),
+      ...(identityOf(info) === info.id ? {} : { identity: identityOf(info) }),
+      ...(info.job === undefined ? {} : { job: info.job }),
+      ...(info.notesId === undefined ? {} : { notesId: info.notesId }),
+    },
+  };
+  return toBytes(json);
+}
+
+export function decodeTable(databaseId: DatabaseId, bytes: Uint8Array): TableInfo {
+  const json = fromBytes(bytes) as TableJson;
+  return {
+    id: json.id as TableId,
+    ...(json.shoal.identity === undefined ? {} : { identity: json.shoal.identity as TableId }),
+    ...(json.shoal.job === undefined ? {} : { job: json.shoal.job }),
+    ...(json.shoal.notesId === undefined ? {} : { notesId: json.shoal.notesId as TableId }),
+    databaseId,
+    name: json.name.O,
+    charset: json.charset,
+    collation: json.collate,
+    comment: json.comment,
+    columns: json.cols.map((column) => {
+      const { declaredTypes, srids, collated, expressions } = json.shoal;
+      const declared = declaredTypes?.[column.id];
+      const element = json.shoal.elements?.[column.id];
+      const decoded = decodeColumn(column, expressions?.includes(column.id) === true);
+      return {
+        ...decoded,
+        ...(declared === undefined ? {} : declaredAs(decoded.type, declared, srids?.[column.id])),
+        ...(element === undefined ? {} : { elementType: decodeType(element) }),
+        ...(collated?.includes(column.id) === true ? { namesCollation: true } : {}),
+      };
+    }),
+    indexes: json.index_info.map((index) => ({
+      ...decodeIndex(index),
+      ...(json.shoal.implied?.includes(index.id) === true ? { implied: true } : {}),
+      ...(json.shoal.btree?.includes(index.id) === true ? { namesBtree: true } : {}),
+      ...(json.shoal.words?.includes(index.id) === true ? { hasWords: true } : {}),
+      ...(json.shoal.stopwords?.includes(index.id) === true ? { hasStopwords: true } : {}),
+      ...(json.shoal.spatial?.[index.id] === undefined ? {} : { spatialFormat: json.shoal.spatial[index.id] }),
+      ...(json.shoal.ngrams?.includes(index.id) === true ? { parser: 'ngram' as const } : {}),
+    })),
+    foreignKeys: json.fk_info,
+    checks: json.constraint_info,
+    pkIsHandle: json.pk_is_handle,
+    isCommonHandle: json.is_common_handle,
+    ...(json.view === null ? {} : { view: json.view }),
+    ...(json.partition === undefined ? {} : { partitioning: decodePartitioning(json.partition) }),
+    autoIncrementStart: json.auto_inc_id,
+    ...(json.shard_row_id_bits === undefined ? {} : { shardRowIdBits: json.shard_row_id_bits }),
+    ...(json.pre_split_regions === undefined ? {} : { preSplitRegions: json.pre_split_regions }),
+    ...(json.shoal.filledFrom === undefined ? {} : { filledFrom: json.shoal.filledFrom as TableId }),
+    nextColumnId: json.max_col_id + 1,
+    nextIndexId: json.max_idx_id + 1,
+    createTime: json.shoal.createTime,
+    updateTs: json.update_timestamp,
+    state: stateOf(json.state),
+    options: json.shoal.options,
+  };
+}
+
+function declaredAs(
+  type: FieldType,
+  declaredType: string,
+  srid: number | undefined,
+): Pick<ColumnInfo, 'declaredType' | 'type'> {
+  if (declaredType === 'vector') return { declaredType, type };
+  const kind = declaredType === 'geometrycollection' ? 'geomcollection' : declaredType;
+  return { declaredType, type: { ...type, geometry: { kind, srid } } };
+}
+
+function encodeColumn(column: ColumnInfo): ColumnJson {
+  const { default: given, type } = column;
+  const text = given.kind === 'value' ? datumToText(given.value, type) : null;
+  return {
+    id: column.id,
+    name: nameJson(column.name),
+    offset: column.offset,
+    origin_default: column.originDefault === undefined ? null : datumToText(column.originDefault, type),
+    default: given.kind === 'expression' ? given.text : text,
+    ...(given.kind === 'value' && given.utc !== undefined ? { default_utc: datumToText(given.utc, type) } : {}),
+    default_is_expr: given.kind === 'expression',
+    has_default: given.kind !== 'none',
+    generated_expr_string: column.generated?.text ?? '',
+    generated_stored: column.generated?.stored ?? false,
+    type: given.kind === 'none' && given.dropped === true ? withoutDefault(encodeType(type)) : encodeType(type),
+    state: states.indexOf(column.state),
+    comment: column.comment,
+    hidden: column.invisible,
+    auto_increment: column.autoIncrement,
+    ...(column.autoRandom === undefined ? {} : { auto_random: column.autoRandom }),
+    on_update_now: column.onUpdateNow,
+  };
+}
+
+function decodeColumn(json: ColumnJson, isIndexExpression: boolean): ColumnInfo {
+  const type = decodeType(json.type);
+  const originDefault: Datum = datumFromText(json.origin_default, type);
+  const base = {
+    id: json.id as ColumnId,
+    name: json.name.O,
+    offset: json.offset,
+    type,
+    default: decodeDefault(json, type),
+    originDefault: originDefault ?? undefined,
+    autoIncrement: json.auto_increment,
+    ...(json.auto_random === undefined ? {} : { autoRandom: json.auto_random }),
+    onUpdateNow: json.on_update_now,
+    comment: json.comment,
+    invisible: json.hidden,
+    state: stateOf(json.state),
+  };
+  if (json.generated_expr_string === '') return base;
+  const generated = { text: json.generated_expr_string, stored: json.generated_stored };
+  return isIndexExpression ? { ...base, generated, isIndexExpression } : { ...base, generated };
+}
+
+function decodeDefault(json: ColumnJson, type: ColumnInfo['type']): ColumnDefault {
+  if (!json.has_default) return hasNoDefault(json.type) ? { kind: 'none', dropped: true } : { kind: 'none' };
+  if (json.default_is_expr) return { kind: 'expression', text: json.default ?? '' };
+  const utc = datumFromText(json.default_utc ?? null, type);
+  return { kind: 'value', value: datumFromText(json.default, type), ...(utc instanceof DateTime ? { utc } : {}) };
+}
+
+function encodeIndex(table: TableInfo, index: IndexInfo): IndexJson {
+  return {
+    id: index.id,
+    idx_name: nameJson(index.name),
+    idx_cols: index.columns.map((part) => ({
+      name: nameJson(table.columns[part.columnOffset]?.name ?? ''),
+      offset: part.columnOffset,
+      length: part.prefixLength,
+      desc: part.descending,
+    })),
+    state: states.indexOf(index.state),
+    comment: index.comment,
+    index_type: indexKinds.indexOf(index.kind) + 1,
+    is_unique: index.unique,
+    is_primary: index.primary,
+    is_invisible: index.invisible,
+  };
+}
+
+function decodeIndex(json: IndexJson): IndexInfo {
+  return {
+    id: json.id as IndexId,
+    name: json.idx_name.O,
+    columns: json.idx_cols.map((part) => ({
+      columnOffset: part.offset,
+      prefixLength: part.length,
+      descending: part.desc,
+    })),
+    unique: json.is_unique,
+    primary: json.is_primary,
+    invisible: json.is_invisible,
+    kind: indexKinds[json.index_type - 1] ?? 'btree',
+    comment: json.comment,
+    state: stateOf(json.state),
+  };
+}

@@ -1,0 +1,208 @@
+/**
+ * The KV keys of schema metadata. The layout is TiDB's `m` key space, which maps strings and hashes to ordered keys. A
+ * hash field has the key 'm' ‖ memcomparable(name) ‖ u64(type) ‖ memcomparable(field).
+ */
+
+import type { Key, KeyRange } from '../../../base/index.ts';
+import { decodeBytes, encodeBytes, encodeUint64, keyOf, prefixRange } from '../../../base/index.ts';
+
+const META_PREFIX = 'm';
+const STRING_DATA = encodeUint64(BigInt('s'.charCodeAt(0)));
+const HASH_DATA = encodeUint64(BigInt('h'.charCodeAt(0)));
+
+function stringKey(name: string): Key {
+  return `${META_PREFIX}${encodeBytes(keyOf(name))}${STRING_DATA}` as Key;
+}
+
+function hashPrefix(name: string): Key {
+  return `${META_PREFIX}${encodeBytes(keyOf(name))}${HASH_DATA}` as Key;
+}
+
+function hashKey(name: string, field: string): Key {
+  return `${hashPrefix(name)}${encodeBytes(keyOf(field))}` as Key;
+}
+
+export const nextGlobalIdKey: Key = stringKey('NextGlobalID');
+export const schemaVersionKey: Key = stringKey('SchemaVersionKey');
+/** Every change of the accounts writes a new value here. */
+export const accountsVersionKey = 'mshoal:accounts-version' as Key;
+export const databasesRange: KeyRange = prefixRange(hashPrefix('DBs'));
+
+/** TiDB writes these when it first starts on a cluster, beginning with the last two. Shoal never writes them. */
+export const tidbBootstrapKeys: readonly Key[] = ['BootstrapKey', 'BootTableVersion', 'DDLTableVersion'].map(stringKey);
+
+/** The schema diff of each version. */
+export const schemaDiffs: KeyRange = { start: stringKey('Diff:'), end: stringKey('Diff;') };
+
+export function schemaDiffKey(version: number): Key {
+  return stringKey(`Diff:${version}`);
+}
+
+export function schemaDiffPartKey(version: number, part: number): Key {
+  return stringKey(`Diff:${version}:${part}`);
+}
+
+export function databaseKey(databaseId: number): Key {
+  return hashKey('DBs', `DB:${databaseId}`);
+}
+
+/** Returns the range of one database's metadata: its tables and their id counters. */
+export function databaseRange(databaseId: number): KeyRange {
+  return prefixRange(hashPrefix(`DB:${databaseId}`));
+}
+
+/** The union of all `databaseRange`s. */
+export const databaseContents: KeyRange = prefixRange(`${META_PREFIX}DB:` as Key);
+
+/** Returns the range of one database's table definitions. */
+export function tablesRange(databaseId: number): KeyRange {
+  const prefix = hashPrefix(`DB:${databaseId}`);
+  const field = encodeBytes(keyOf('Table:'));
+  return prefixRange(`${prefix}${field.slice(0, 'Table:'.length)}` as Key);
+}
+
+export function tableKey(databaseId: number, tableId: number): Key {
+  return hashKey(`DB:${databaseId}`, `Table:${tableId}`);
+}
+
+/** The stored programs of all databases. */
+export const programsRange: KeyRange = prefixRange(hashPrefix('Programs'));
+
+export function programKey(id: number): Key {
+  return hashKey('Programs', `Program:${id}`);
+}
+
+/** TiDB's placement policies. */
+export const policiesRange: KeyRange = prefixRange(hashPrefix('Policies'));
+/** The last allocated policy id. */
+export const policyIdKey: Key = stringKey('PolicyGlobalID');
+
+export function policyKey(id: number): Key {
+  return hashKey('Policies', `Policy:${id}`);
+}
+
+/** The key of the time, in seconds, at which a scheduled event was last due. */
+export function eventTimeKey(id: number): Key {
+  return hashKey('EventTimes', `Event:${id}`);
+}
+
+/** Holds the lease of the server on which the event is running. */
+export function eventLeaseKey(id: number): Key {
+  return keyOf(`mshoal:event-lease:${id}`);
+}
+
+/** Allocator of hidden row ids. */
+export function rowIdKey(databaseId: number, tableId: number): Key {
+  return hashKey(`DB:${databaseId}`, `TID:${tableId}`);
+}
+
+/** Allocator of AUTO_INCREMENT values. */
+export function autoIncrementKey(databaseId: number, tableId: number): Key {
+  return hashKey(`DB:${databaseId}`, `IID:${tableId}`);
+}
+
+/** Key ranges that wait to be destroyed. */
+export const discardedRanges: KeyRange = prefixRange(hashPrefix('DiscardedRanges'));
+
+export function discardedRangeKey(id: number): Key {
+  return hashKey('DiscardedRanges', `Range:${id}`);
+}
+
+/** The tables and databases that FLASHBACK can bring back, by their ids. */
+export const recycleBin: KeyRange = prefixRange(hashPrefix('RecycleBin'));
+
+export function recycleBinKey(id: number): Key {
+  return hashKey('RecycleBin', orderedId(id));
+}
+
+/** The shadow tables of running ALTER TABLE copies, by shadow table id. */
+export const unfinishedCopies: KeyRange = prefixRange(hashPrefix('UnfinishedCopies'));
+
+export function unfinishedCopyKey(id: number): Key {
+  return hashKey('UnfinishedCopies', `Table:${id}`);
+}
+
+/** Row counts, by the id of a table's key range. */
+export const tableCounts: KeyRange = prefixRange(hashPrefix('TableCounts'));
+
+export function tableCountKey(tableId: number): Key {
+  return hashKey('TableCounts', `Table:${tableId}`);
+}
+
+/** The key of a table's collected statistics, by table identity. */
+export function collectedKey(identity: number): Key {
+  return hashKey('TableStatistics', `Table:${identity}`);
+}
+
+/** The crash recovery marks of id counters that are in use. See `id-allocator.ts`. */
+export const openCounters: KeyRange = prefixRange(hashPrefix('OpenCounters'));
+
+export function openCounterKey(counter: Key): Key {
+  return hashKey('OpenCounters', counter);
+}
+
+/** Finished DDL jobs, by job id. */
+export const endedJobs: KeyRange = prefixRange(hashPrefix('DDLJobHistory'));
+
+export function endedJobKey(id: number): Key {
+  return hashKey('DDLJobHistory', orderedId(id));
+}
+
+/** Running DDL jobs, by job id. */
+export const runningJobs: KeyRange = prefixRange(hashPrefix('DDLJobs'));
+
+export function runningJobKey(id: number): Key {
+  return hashKey('DDLJobs', orderedId(id));
+}
+
+/** A decoded schema metadata key, for CDC subscribers. */
+export type SchemaKey =
+  | { readonly kind: 'database'; readonly id: number }
+  | { readonly kind: 'table'; readonly databaseId: number; readonly id: number }
+  /** A finished DDL job. */
+  | { readonly kind: 'job'; readonly id: number };
+
+const DATABASES = hashPrefix('DBs');
+const ENDED_JOBS = hashPrefix('DDLJobHistory');
+const DATABASE_HASH = `${META_PREFIX}DB:`;
+
+/** Decodes the key of a database, a table or a finished job. Returns undefined for any other key. */
+export function definitionOf(key: Key): SchemaKey | undefined {
+  if (key.startsWith(DATABASES)) return { kind: 'database', id: numberBehind('DB:', fieldAt(key, DATABASES.length)) };
+  if (key.startsWith(ENDED_JOBS)) return { kind: 'job', id: Number(fieldAt(key, ENDED_JOBS.length)) };
+  if (!key.startsWith(DATABASE_HASH)) return undefined;
+  const { value: name, end } = decodeBytes(key, META_PREFIX.length);
+  if (!key.startsWith(HASH_DATA, end)) return undefined;
+  const field = fieldAt(key, end + HASH_DATA.length);
+  if (!field.startsWith('Table:')) return undefined;
+  return { kind: 'table', databaseId: numberBehind('DB:', name), id: numberBehind('Table:', field) };
+}
+
+function fieldAt(key: Key, at: number): string {
+  return decodeBytes(key, at).value;
+}
+
+function numberBehind(prefix: string, text: string): number {
+  return Number(text.slice(prefix.length));
+}
+
+export const schemaTimes: KeyRange = prefixRange(hashPrefix('SchemaTimes'));
+
+/** The commit timestamp of a schema version. */
+export function schemaTimeKey(version: number): Key {
+  return hashKey('SchemaTimes', orderedId(version));
+}
+
+/** The oldest schema version that the history retains. */
+export const oldestVersionKey: Key = stringKey('OldestSchemaVersion');
+
+/** For each consumer, the timestamp from which it needs the schema history. */
+export const historyNeeds: KeyRange = prefixRange(hashPrefix('HistoryNeeds'));
+
+export function historyNeedKey(name: string): Key {
+  return hashKey('HistoryNeeds', name);
+}
+
+function orderedId(id: number): string {
+  return String(id).padStart(16, '0');
+}

@@ -1,0 +1,420 @@
+/**
+ * Metadata locks (MySQL manual 8.11.4). A transaction that writes a table or locks its rows holds a shared lock until
+ * it ends. DDL takes an exclusive lock, so that no write made under the old schema commits after the change. Plain
+ * readers need no lock: they read MVCC snapshots, and a table's data outlives its readers.
+ *
+ * An uncontended shared lock is acquired synchronously. Waiting DDL has priority, but only briefly. It then lets others
+ * pass until the transactions that blocked it have ended, and retries.
+ *
+ * LOCK TABLES blocks writers and DDL until the session unlocks. READ locks are compatible with each other, and a WRITE
+ * lock is exclusive. These locks have names, so that the owning session can bypass its own lock.
+ *
+ * Each shared lock records the schema version of its first write. Online DDL (the F1 state transitions) takes no lock.
+ * It waits until no open transaction has written under an older version.
+ */
+
+import { type Clock, GcFriendlyMap, type Timers } from '../../../base/index.ts';
+import { SqlError, sqlErrors } from '../../../engine/index.ts';
+import type { LockWaitOptions } from './server-locks.ts';
+
+/** The maximum timer delay. lock_wait_timeout can be as long as a year. */
+const MAX_TIMER_MS = 2 ** 31 - 1;
+/** How often a waiter checks whether it was killed. */
+const LOOK_MS = 100;
+/** The initial and maximum time for which waiting DDL blocks new lock requests in one attempt. */
+const FIRST_HOLD_MS = 50;
+const MAX_HOLD_MS = 400;
+
+export type TableLockMode = 'read' | 'write';
+
+/** A shared lock of one transaction. */
+export interface HeldTable {
+  readonly id: number;
+  /** The schema version at which the lock was acquired. */
+  readonly version: number;
+  readonly mode: TableLockMode;
+}
+
+interface TableLock {
+  /** The holders of shared locks, each with the schema version at which it acquired the lock. */
+  readonly holders: GcFriendlyMap<object, number>;
+  /** The holders that have only read FOR SHARE, which is compatible with LOCK TABLES … READ. */
+  readonly readers: Set<object>;
+  exclusive: boolean;
+  /** The LOCK TABLES locks, by name. */
+  readonly locks: Map<string, TableLockMode>;
+  /** Schema changes that wait, first come first served. */
+  readonly waiting: (() => void)[];
+  /** Shared requests held back by a schema change. */
+  readonly heldBack: (() => void)[];
+}
+
+/** Options for waiting for an exclusive metadata lock. */
+export interface TableWait {
+  /** After this time the wait fails with 1205. */
+  readonly timeoutMs: number;
+  /** Aborts the wait by throwing. */
+  readonly checkInterrupted?: (() => void) | undefined;
+  /** The name of the session's own LOCK TABLES lock, which does not block it. */
+  readonly own?: string | undefined;
+}
+
+/** A request for an exclusive lock. The caller polls `isGranted`. */
+export interface ExclusiveClaim {
+  readonly isGranted: boolean;
+  /** Releases the lock or leaves the queue. Must be called only once. */
+  release(): void;
+}
+
+/** Returns whether DDL from the session that holds the lock `own` can proceed. */
+function isFree(lock: TableLock, own: string | undefined): boolean {
+  if (lock.exclusive || lock.holders.size > 0) return false;
+  return lock.locks.size === 0 || (own !== undefined && lock.locks.size === 1 && lock.locks.has(own));
+}
+
+/** Returns whether the table has no LOCK TABLES … WRITE lock. */
+function allowsReaders(lock: TableLock): boolean {
+  return [...lock.locks.values()].every((mode) => mode === 'read');
+}
+
+function hasWriters({ holders, readers }: TableLock): boolean {
+  return holders.size > readers.size;
+}
+
+function isTimeout(error: unknown): boolean {
+  return error instanceof SqlError && error.errno === sqlErrors.lockWaitTimeout().errno;
+}
+
+/** A wait for a set of transactions to end. */
+interface Departure {
+  readonly awaited: Set<object>;
+  readonly done: () => void;
+}
+
+export interface MetadataLocksOptions {
+  readonly clock: Clock;
+  readonly timers: Timers;
+  /** Returns the schema version that new statements are planned with. */
+  readonly version: () => number;
+}
+
+export class MetadataLocks {
+  readonly #timers: Timers;
+  readonly #clock: Clock;
+  readonly #version: () => number;
+  readonly #departures = new Set<Departure>();
+  readonly #tables = new Map<number, TableLock>();
+  readonly #held = new GcFriendlyMap<object, number[]>();
+  #lockedForWriting = 0;
+
+  constructor({ clock, timers, version }: MetadataLocksOptions) {
+    this.#timers = timers;
+    this.#clock = clock;
+    this.#version = version;
+  }
+
+  /** Returns the owners of the table's shared locks, that is, the open transactions that have written it. */
+  writersOf(tableId: number): readonly object[] {
+    return [...(this.#tables.get(tableId)?.holders.keys() ?? [])];
+  }
+
+  /** Whether a transaction is open that wrote the table under a schema version before `version`. */
+  isWrittenBefore(tableId: number, version: number): boolean {
+    for (const since of this.#tables.get(tableId)?.holders.values() ?? []) if (since < version) return true;
+    return false;
+  }
+
+  /**
+   * For each table that an open transaction wrote under an outdated schema version, returns the oldest such version.
+   */
+  olderWrites(): Readonly<Record<string, number>> {
+    const newest = this.#version();
+    const older: Record<string, number> = {};
+    for (const [tableId, { holders }] of this.#tables) {
+      for (const since of holders.values()) {
+        if (since < newest) older[tableId] = Math.min(since, older[tableId] ?? since);
+      }
+    }
+    return older;
+  }
+
+  /**
+   * Acquires a shared lock for `owner`, a transaction, until `release`. Returns undefined if it is granted immediately.
+   * Otherwise calls `timeoutMs` and returns a promise that resolves when the lock is granted, or rejects with 1205 or
+   * the error from `checkInterrupted`. After a wait the table may have changed, so the caller must check the schema
+   * version again.
+   */
+  lockShared(
+    tableId: number,
+    owner: object,
+    timeoutMs: () => number,
+    checkInterrupted?: () => void,
+    mode: TableLockMode = 'write',
+  ): Promise<void> | undefined {
+    const lock = this.#lockOf(tableId);
+    const isHeld = lock.holders.has(owner);
+    if (isHeld && (mode === 'read' || !lock.readers.has(owner))) return undefined;
+    const isCompatible = mode === 'read' ? allowsReaders(lock) : lock.locks.size === 0;
+    // A holder does not queue behind a schema change that waits for it.
+    if (isCompatible && (isHeld || (!lock.exclusive && lock.waiting.length === 0))) {
+      if (!isHeld) this.#grant(tableId, lock, owner);
+      if (mode === 'read') lock.readers.add(owner);
+      else if (isHeld) lock.readers.delete(owner);
+      return undefined;
+    }
+    return this.#wait(lock.heldBack, timeoutMs(), checkInterrupted).then(() =>
+      this.lockShared(tableId, owner, timeoutMs, checkInterrupted, mode),
+    );
+  }
+
+  /** Returns whether `owner` holds a shared lock on the table, that is, has written it or was about to. */
+  holds(owner: object, tableId: number): boolean {
+    return this.#held.get(owner)?.includes(tableId) === true;
+  }
+
+  heldBy(owner: object): readonly HeldTable[] {
+    return (this.#held.get(owner) ?? []).map((id) => {
+      const { holders, readers } = this.#lockOf(id);
+      return { id, version: holders.get(owner) ?? 0, mode: readers.has(owner) ? 'read' : 'write' };
+    });
+  }
+
+  /** Transfers the shared locks of `owner` to `next`, which must have none. */
+  passOn(owner: object, next: object): void {
+    const tables = this.#held.get(owner);
+    if (tables === undefined) return;
+    this.#held.delete(owner);
+    this.#held.set(next, tables);
+    for (const tableId of tables) {
+      const { holders, readers } = this.#tables.get(tableId) ?? {};
+      const since = holders?.get(owner);
+      if (since !== undefined && holders?.delete(owner) === true) holders.set(next, since);
+      if (readers?.delete(owner) === true) readers.add(next);
+    }
+    for (const { awaited } of this.#departures) if (awaited.delete(owner)) awaited.add(next);
+  }
+
+  /** Releases all shared locks of `owner` when its transaction ends. It is idempotent. */
+  release(owner: object): void {
+    const tables = this.#held.get(owner);
+    if (tables === undefined) return;
+    this.#held.delete(owner);
+    for (const tableId of tables) {
+      const lock = this.#tables.get(tableId);
+      if (lock === undefined) continue;
+      lock.holders.delete(owner);
+      lock.readers.delete(owner);
+      this.#advance(tableId, lock);
+    }
+    for (const departure of this.#departures) {
+      if (departure.awaited.delete(owner) && departure.awaited.size === 0) departure.done();
+    }
+  }
+
+  /** Runs `change` while holding exclusive locks on the tables. */
+  async withExclusive<T>(tableIds: readonly number[], wait: TableWait, change: () => Promise<T>): Promise<T> {
+    const sorted = [...new Set(tableIds)].sort((a, b) => a - b);
+    const taken: number[] = [];
+    try {
+      for (const tableId of sorted) {
+        await this.#lockExclusive(tableId, wait);
+        taken.push(tableId);
+      }
+      return await change();
+    } finally {
+      for (const tableId of taken) this.#unlockExclusive(tableId);
+    }
+  }
+
+  /** Queues for a table's exclusive lock on behalf of DDL on another gateway, and holds it until `release`. */
+  claimExclusive(tableId: number, own?: string): ExclusiveClaim {
+    return this.#claim(tableId, (lock) => {
+      if (!isFree(lock, own)) return undefined;
+      lock.exclusive = true;
+      return () => {
+        lock.exclusive = false;
+      };
+    });
+  }
+
+  /** Queues for a LOCK TABLES lock with the given name, and holds it until `release`. */
+  claimLock(tableId: number, mode: TableLockMode, name: string): ExclusiveClaim {
+    return this.#claim(tableId, (lock) => {
+      const isGranted =
+        mode === 'read' ? !lock.exclusive && allowsReaders(lock) && !hasWriters(lock) : isFree(lock, undefined);
+      if (!isGranted) return undefined;
+      lock.locks.set(name, mode);
+      this.#lockedForWriting += mode === 'write' ? 1 : 0;
+      return () => {
+        lock.locks.delete(name);
+        this.#lockedForWriting -= mode === 'write' ? 1 : 0;
+      };
+    });
+  }
+
+  /** Whether any table has a LOCK TABLES … WRITE lock. */
+  get keepsReadersAway(): boolean {
+    return this.#lockedForWriting > 0;
+  }
+
+  /** Returns whether none of the tables has a LOCK TABLES … WRITE lock other than `own`. */
+  isReadable(tableIds: readonly number[], own: string | undefined): boolean {
+    return tableIds.every((tableId) => this.#lockInTheWay(tableId, own) === undefined);
+  }
+
+  #lockInTheWay(tableId: number, own: string | undefined): TableLock | undefined {
+    const lock = this.#tables.get(tableId);
+    for (const [name, mode] of lock?.locks ?? []) if (mode === 'write' && name !== own) return lock;
+    return undefined;
+  }
+
+  /** Resolves when the tables are readable. Rejects with 1205 on timeout. */
+  async untilReadable(tableIds: readonly number[], own: string | undefined, patience: LockWaitOptions): Promise<void> {
+    const deadlineMs = this.#clock.monotonicMs() + patience.timeoutMs;
+    for (const tableId of tableIds) {
+      for (;;) {
+        const lock = this.#lockInTheWay(tableId, own);
+        if (lock === undefined) break;
+        patience.waitsFor('Waiting for table metadata lock');
+        const leftMs = Math.max(0, deadlineMs - this.#clock.monotonicMs());
+        await this.#wait(lock.heldBack, leftMs, () => patience.checkInterrupted()).finally(() =>
+          patience.waitsFor(undefined),
+        );
+      }
+    }
+  }
+
+  /** Returns whether the table has a LOCK TABLES lock other than `own`. */
+  isLocked(tableId: number, own: string | undefined): boolean {
+    for (const name of this.#tables.get(tableId)?.locks.keys() ?? []) if (name !== own) return true;
+    return false;
+  }
+
+  /** `take` tries to acquire the lock. It returns a release function, or undefined if the lock is not available. */
+  #claim(tableId: number, take: (lock: TableLock) => (() => void) | undefined): ExclusiveClaim {
+    const lock = this.#lockOf(tableId);
+    let giveBack: (() => void) | undefined;
+    const attempt = (): void => {
+      giveBack = take(lock);
+      if (giveBack === undefined) lock.waiting.push(attempt);
+      else this.#tables.set(tableId, lock);
+    };
+    attempt();
+    return {
+      get isGranted() {
+        return giveBack !== undefined;
+      },
+      release: () => {
+        if (giveBack === undefined) lock.waiting.splice(lock.waiting.indexOf(attempt), 1);
+        else giveBack();
+        this.#advance(tableId, lock);
+      },
+    };
+  }
+
+  async #lockExclusive(tableId: number, { timeoutMs, checkInterrupted, own }: TableWait): Promise<void> {
+    const deadlineMs = this.#clock.monotonicMs() + timeoutMs;
+    for (let holdMs = FIRST_HOLD_MS; ; holdMs = Math.min(2 * holdMs, MAX_HOLD_MS)) {
+      const lock = this.#lockOf(tableId);
+      if (isFree(lock, own)) {
+        lock.exclusive = true;
+        return;
+      }
+      const inTheWay = new Set(lock.holders.keys());
+      const leftMs = deadlineMs - this.#clock.monotonicMs();
+      try {
+        // While other DDL holds the lock, everything else is blocked anyway, so the wait needs no time slice.
+        await this.#wait(lock.waiting, lock.exclusive ? leftMs : Math.min(holdMs, leftMs), checkInterrupted);
+      } catch (error) {
+        this.#advance(tableId, lock);
+        if (!isTimeout(error) || this.#clock.monotonicMs() >= deadlineMs) throw error;
+        await this.#untilGone(inTheWay, deadlineMs, checkInterrupted);
+      }
+    }
+  }
+
+  /** Resolves when these transactions have ended. */
+  async #untilGone(awaited: Set<object>, deadlineMs: number, checkInterrupted?: () => void): Promise<void> {
+    for (const owner of awaited) if (!this.#held.has(owner)) awaited.delete(owner);
+    if (awaited.size === 0) return;
+    const ended: (() => void)[] = [];
+    const departure: Departure = { awaited, done: () => ended[0]?.() };
+    this.#departures.add(departure);
+    try {
+      await this.#wait(ended, Math.max(0, deadlineMs - this.#clock.monotonicMs()), checkInterrupted);
+    } finally {
+      this.#departures.delete(departure);
+    }
+  }
+
+  #unlockExclusive(tableId: number): void {
+    const lock = this.#lockOf(tableId);
+    lock.exclusive = false;
+    this.#advance(tableId, lock);
+  }
+
+  #lockOf(tableId: number): TableLock {
+    let lock = this.#tables.get(tableId);
+    if (lock === undefined) {
+      lock = {
+        holders: new GcFriendlyMap(),
+        readers: new Set(),
+        exclusive: false,
+        locks: new Map(),
+        waiting: [],
+        heldBack: [],
+      };
+      this.#tables.set(tableId, lock);
+    }
+    return lock;
+  }
+
+  #grant(tableId: number, lock: TableLock, owner: object): void {
+    lock.holders.set(owner, this.#version());
+    const tables = this.#held.get(owner);
+    if (tables === undefined) this.#held.set(owner, [tableId]);
+    else tables.push(tableId);
+  }
+
+  /** Wakes the next waiters after a release. */
+  #advance(tableId: number, lock: TableLock): void {
+    if (lock.exclusive) return;
+    if (hasWriters(lock) && lock.waiting.length > 0) return;
+    if (lock.waiting.length > 0) {
+      // Waiters that still cannot get the lock queue again in the same order. Readers are woken too, because one may be
+      // waiting to upgrade to a writer while the waiters wait for it.
+      for (const next of lock.waiting.splice(0)) next();
+      if (lock.readers.size > 0) for (const resume of lock.heldBack.splice(0)) resume();
+      return;
+    }
+    if (lock.locks.size > 0) return;
+    if (lock.heldBack.length > 0) for (const resume of lock.heldBack.splice(0)) resume();
+    if (lock.holders.size === 0 && lock.waiting.length === 0 && lock.heldBack.length === 0)
+      this.#tables.delete(tableId);
+  }
+
+  #wait(queue: (() => void)[], timeoutMs: number, checkInterrupted?: () => void): Promise<void> {
+    const deadlineMs = this.#clock.monotonicMs() + timeoutMs;
+    const stepMs = checkInterrupted === undefined ? MAX_TIMER_MS : LOOK_MS;
+    return new Promise((resolve, reject) => {
+      const resume = (): void => {
+        timer.cancel();
+        resolve();
+      };
+      const look = (): void => {
+        const leftMs = deadlineMs - this.#clock.monotonicMs();
+        try {
+          checkInterrupted?.();
+          if (leftMs <= 0) throw sqlErrors.lockWaitTimeout();
+          timer = this.#timers.after(Math.min(leftMs, stepMs), look);
+        } catch (error) {
+          const at = queue.indexOf(resume);
+          if (at >= 0) queue.splice(at, 1);
+          reject(error);
+        }
+      };
+      let timer = this.#timers.after(Math.max(0, Math.min(timeoutMs, stepMs)), look);
+      queue.push(resume);
+    });
+  }
+}

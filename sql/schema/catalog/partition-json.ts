@@ -1,0 +1,116 @@
+/**
+ * Encodes a table's partitioning as JSON. It uses TiDB's field names where they exist, and adds fields for the rest.
+ */
+
+import type { TableId } from '../../../base/index.ts';
+import type {
+  PartitionInfo,
+  PartitioningInfo,
+  PartitionListing,
+  PartitionPart,
+  PartitionRule,
+} from '../../../engine/index.ts';
+
+interface NameJson {
+  readonly O: string;
+  readonly L: string;
+}
+
+interface RuleJson {
+  /** TiDB's numbers: 1 RANGE, 2 HASH, 3 LIST, 4 KEY. */
+  readonly type: number;
+  readonly expr: string;
+  readonly columns: readonly NameJson[];
+  readonly linear?: boolean;
+  readonly algorithm?: 1;
+}
+
+interface PartJson {
+  readonly id: number;
+  readonly name: NameJson;
+  readonly comment: string;
+  readonly options?: Readonly<Record<string, string>>;
+}
+
+interface DefinitionJson extends PartJson {
+  readonly less_than?: readonly string[];
+  readonly in_values?: readonly (readonly string[])[];
+  readonly subpartitions?: readonly PartJson[];
+}
+
+export interface PartitioningJson extends RuleJson {
+  readonly enable: true;
+  readonly num: number;
+  /** Defaults to 'names'. */
+  readonly listing?: PartitionListing;
+  readonly subpartition?: RuleJson & { readonly listing: PartitionListing };
+  readonly definitions: readonly DefinitionJson[];
+}
+
+const METHODS: readonly PartitionRule['method'][] = ['range', 'hash', 'list', 'key'];
+
+function nameJson(name: string): NameJson {
+  return { O: name, L: name.toLowerCase() };
+}
+
+function encodeRule({ method, expression, columns, linear, algorithm }: PartitionRule): RuleJson {
+  return {
+    type: METHODS.indexOf(method) + 1,
+    expr: expression ?? '',
+    columns: columns.map(nameJson),
+    ...(linear ? { linear } : {}),
+    ...(algorithm === undefined ? {} : { algorithm }),
+  };
+}
+
+function encodePart({ id, name, comment, options }: PartitionPart): PartJson {
+  const hasOptions = Object.keys(options).length > 0;
+  return { id, name: nameJson(name), comment, ...(hasOptions ? { options } : {}) };
+}
+
+export function encodePartitioning(info: PartitioningInfo): PartitioningJson {
+  const { subpartitions: rule, partitions, listing, subpartitionListing = 'names', method } = info;
+  return {
+    ...encodeRule(info),
+    enable: true,
+    num: partitions.length,
+    ...(listing === 'names' ? {} : { listing }),
+    ...(rule === undefined ? {} : { subpartition: { ...encodeRule(rule), listing: subpartitionListing } }),
+    definitions: partitions.map((partition) => ({
+      ...encodePart(partition),
+      ...(method === 'range' ? { less_than: partition.values } : {}),
+      ...(method === 'list' ? { in_values: partition.values.map((value) => [value]) } : {}),
+      ...(rule === undefined ? {} : { subpartitions: partition.subpartitions.map(encodePart) }),
+    })),
+  };
+}
+
+function decodeRule({ type, expr, columns, linear = false, algorithm }: RuleJson): PartitionRule {
+  return {
+    method: METHODS[type - 1] ?? 'hash',
+    linear,
+    expression: expr === '' ? undefined : expr,
+    columns: columns.map(({ O }) => O),
+    ...(algorithm === undefined ? {} : { algorithm }),
+  };
+}
+
+function decodePart({ id, name, comment, options = {} }: PartJson): PartitionPart {
+  return { id: id as TableId, name: name.O, comment, options };
+}
+
+export function decodePartitioning(json: PartitioningJson): PartitioningInfo {
+  const { subpartition: rule, listing = 'names' } = json;
+  return {
+    ...decodeRule(json),
+    ...(rule === undefined ? {} : { subpartitions: decodeRule(rule), subpartitionListing: rule.listing }),
+    listing,
+    partitions: json.definitions.map(
+      (definition): PartitionInfo => ({
+        ...decodePart(definition),
+        values: definition.less_than ?? definition.in_values?.map(([value = 'NULL']) => value) ?? [],
+        subpartitions: definition.subpartitions?.map(decodePart) ?? [],
+      }),
+    ),
+  };
+}

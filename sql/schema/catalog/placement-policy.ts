@@ -1,0 +1,62 @@
+/** Placement policies, with TiDB's option names and TiDB's KV encoding. */
+
+import { PLACEMENT_COUNTS, PLACEMENT_TEXTS, type PlacementOption } from '../../../parser/index.ts';
+
+export type PlacementSettings = {
+  readonly [Name in (typeof PLACEMENT_TEXTS)[number]]?: string | undefined;
+} & {
+  readonly [Name in (typeof PLACEMENT_COUNTS)[number]]?: number | undefined;
+};
+
+export interface PlacementPolicy {
+  readonly id: number;
+  readonly name: string;
+  readonly settings: PlacementSettings;
+}
+
+/** The format version byte that precedes the JSON. */
+const FORMAT = Buffer.of(0);
+const PUBLIC = 5;
+
+export function encodePolicy({ id, name, settings }: PlacementPolicy): Buffer {
+  const fields = [
+    ...PLACEMENT_TEXTS.map((key) => [key.toLowerCase(), settings[key] ?? '']),
+    ...PLACEMENT_COUNTS.map((key) => [key.toLowerCase(), settings[key] ?? 0]),
+  ];
+  const json = { ...Object.fromEntries(fields), id, name: { O: name, L: name.toLowerCase() }, state: PUBLIC };
+  return Buffer.concat([FORMAT, Buffer.from(JSON.stringify(json))]);
+}
+
+export function decodePolicy(value: Uint8Array): PlacementPolicy {
+  const json = JSON.parse(Buffer.from(value).toString('utf8', FORMAT.length)) as Readonly<Record<string, unknown>>;
+  const fields = [...PLACEMENT_TEXTS, ...PLACEMENT_COUNTS].flatMap((key) => {
+    const field = json[key.toLowerCase()];
+    return field === undefined || field === '' || field === 0 ? [] : [[key, field]];
+  });
+  const { O: name } = json['name'] as { readonly O: string };
+  return { id: Number(json['id']), name, settings: Object.fromEntries(fields) as PlacementSettings };
+}
+
+/** TiDB's order. */
+const SHOWN: readonly PlacementOption['name'][] = [
+  'PRIMARY_REGION',
+  'REGIONS',
+  'SCHEDULE',
+  'CONSTRAINTS',
+  'LEADER_CONSTRAINTS',
+  'VOTERS',
+  'FOLLOWERS',
+  'FOLLOWER_CONSTRAINTS',
+  'LEARNERS',
+  'LEARNER_CONSTRAINTS',
+  'SURVIVAL_PREFERENCES',
+];
+
+/** Formats settings as SQL, for example `PRIMARY_REGION="a" FOLLOWERS=4`. */
+export function settingsText(settings: PlacementSettings): string {
+  return SHOWN.flatMap((name) => {
+    const value = settings[name];
+    if (value === undefined) return [];
+    return typeof value === 'number' ? `${name}=${value}` : `${name}="${value.replaceAll('"', '\\"')}"`;
+  }).join(' ');
+}

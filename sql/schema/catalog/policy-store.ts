@@ -1,0 +1,54 @@
+/** Reads and writes the cluster's placement policies in the KV store. There are few, so they are not cached. */
+
+import { sqlErrors } from '../../../engine/index.ts';
+import type { Reader, Storage } from '../../../tikv-lite/index.ts';
+import type { SchemaEdit } from './catalog.ts';
+import { encodeCounter, parseCounter } from './id-allocator.ts';
+import { policiesRange, policyIdKey, policyKey } from './meta-keys.ts';
+import { decodePolicy, encodePolicy, type PlacementPolicy } from './placement-policy.ts';
+
+/** Keyed and sorted by lower-case name. */
+export type Policies = ReadonlyMap<string, PlacementPolicy>;
+
+const PAGE = 256;
+
+export async function readPolicies(reader: Pick<Reader, 'scan'>): Promise<Policies> {
+  const scanner = reader.scan(policiesRange, {});
+  const policies: PlacementPolicy[] = [];
+  try {
+    for (;;) {
+      const page = await scanner.next(PAGE);
+      if (page.length === 0) break;
+      policies.push(...page.map(({ value }) => decodePolicy(value)));
+    }
+  } finally {
+    scanner.close();
+  }
+  const named = policies.map((policy) => [policy.name.toLowerCase(), policy] as const);
+  return new Map(named.sort(([a], [b]) => (a < b ? -1 : 1)));
+}
+
+export async function newestPolicies(storage: Storage): Promise<Policies> {
+  return await readPolicies(storage.snapshot(await storage.currentTs()));
+}
+
+/** Throws 8239. */
+export function policyNamed(policies: Policies, name: string): PlacementPolicy {
+  const policy = policies.get(name.toLowerCase());
+  if (policy === undefined) throw sqlErrors.placementPolicyNotExists(name);
+  return policy;
+}
+
+export function putPolicy({ transaction }: Pick<SchemaEdit, 'transaction'>, policy: PlacementPolicy): void {
+  transaction.put(policyKey(policy.id), encodePolicy(policy));
+}
+
+export function dropPolicy({ transaction }: Pick<SchemaEdit, 'transaction'>, { id }: PlacementPolicy): void {
+  transaction.delete(policyKey(id));
+}
+
+export async function newPolicyId({ transaction }: Pick<SchemaEdit, 'transaction'>): Promise<number> {
+  const id = parseCounter(await transaction.get(policyIdKey)) + 1n;
+  transaction.put(policyIdKey, encodeCounter(id));
+  return Number(id);
+}

@@ -1,0 +1,236 @@
+/**
+ * Restores the schema, accounts and settings from a backup's metadata keys into an empty cluster. The rows have already
+ * been written under table ids that the schema does not reference yet, so one schema change makes everything visible.
+ */
+
+import {
+  type DatabaseId,
+  type Key,
+  type KeyRange,
+  type KvPair,
+  keyOf,
+  nextKey,
+  prefixRange,
+} from '../../../base/index.ts';
+import { storedIds, type TableInfo, tableIdOfKey } from '../../../engine/index.ts';
+import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
+import { decodeProgram, type ProgramInfo } from '../../statement/program-info.ts';
+import { type BinlogSettings, binlogSettingsKey, decodeBinlogSettings, encodeBinlogRecord } from './binlog-records.ts';
+import type { Catalog, SchemaEdit } from './catalog.ts';
+import { parseCounter } from './id-allocator.ts';
+import { decodeDatabase, decodeTable } from './meta-json.ts';
+import {
+  accountsVersionKey,
+  databasesRange,
+  definitionOf,
+  endedJobs,
+  historyNeeds,
+  nextGlobalIdKey,
+  oldestVersionKey,
+  programsRange,
+  recycleBin,
+  schemaDiffs,
+  schemaTimes,
+  schemaVersionKey,
+} from './meta-keys.ts';
+import { inTransaction } from './metadata-transaction.ts';
+import { withTtlDisabled } from './table-ttl.ts';
+
+const PAGE = 256;
+/** The prefix of all metadata keys. */
+const META = 'm';
+/** The prefix of metadata outside the schema: accounts, variables, and coordination between processes. */
+const SERVICE = 'mshoal:';
+/** The only keys under that prefix that are restored. */
+const KEPT_SERVICE = ['mshoal:account:', 'mshoal:binding:', 'mshoal:resource:records', 'mshoal:variable:'] as const;
+/** The schema history is not restored, because the new cluster starts its own. The recycle bin refers to that history. */
+const HISTORY = [endedJobs, historyNeeds, recycleBin, schemaDiffs, schemaTimes];
+
+export function isSchemaKey(key: Key): boolean {
+  return key.startsWith(META);
+}
+
+function isKept(key: Key): boolean {
+  if (key.startsWith(SERVICE)) return KEPT_SERVICE.some((prefix) => key.startsWith(prefix));
+  if (key === schemaVersionKey || key === nextGlobalIdKey || key === oldestVersionKey) return false;
+  return !HISTORY.some((range) => isWithin(key, range));
+}
+
+function isWithin(key: Key, { start, end }: KeyRange): boolean {
+  return key >= start && (end === undefined || key < end);
+}
+
+/** Returns the last object id that the source cluster allocated, or undefined if `pairs` does not contain it. */
+export function lastIdIn(pairs: readonly KvPair[]): bigint | undefined {
+  const found = pairs.find(({ key }) => key === nextGlobalIdKey);
+  return found && parseCounter(found.value);
+}
+
+/** Returns the name of the table that a row belongs to, if `pairs` contains its definition. */
+export function tableNameIn(pairs: readonly KvPair[], rowKey: Key): string | undefined {
+  const storedId = tableIdOfKey(rowKey);
+  for (const { key, value } of pairs) {
+    const definition = definitionOf(key);
+    if (definition?.kind !== 'table') continue;
+    const table = decodeTable(definition.databaseId as DatabaseId, value);
+    if (storedIds(table).some((id) => id === storedId)) return table.name;
+  }
+  return undefined;
+}
+
+/**
+ * Reserves all ids up to `last`, so that tables created during the restore cannot collide with restored ones. Returns
+ * false and does nothing if the cluster already has databases.
+ */
+export function reserveTables(catalog: Catalog, last: bigint): Promise<boolean> {
+  return catalog.change((schema) => {
+    if (schema.snapshot.databases.size > 0) return false;
+    schema.skipIds(last);
+    return true;
+  });
+}
+
+/**
+ * Restores the schema. `pairs` must hold every key that satisfies `isSchemaKey`, in key order. Returns false and does
+ * nothing if the cluster already has databases.
+ */
+export function restoreSchema(catalog: Catalog, pairs: readonly KvPair[]): Promise<boolean> {
+  return catalog.change(async (schema) => {
+    if (schema.snapshot.databases.size > 0) return false;
+    await putAll(schema, pairs, await catalog.features.isActive('spatial-entries'));
+    return true;
+  });
+}
+
+/**
+ * Disables all enabled events, as on a replica, because the binlog to be replayed already contains their effects.
+ * Returns their ids.
+ */
+export async function suspendEvents(catalog: Catalog): Promise<readonly number[]> {
+  return changeEvents(catalog, ({ status }) => (status === 'ENABLED' ? 'REPLICA_SIDE_DISABLED' : status));
+}
+
+export async function resumeEvents(catalog: Catalog, ids: readonly number[]): Promise<void> {
+  const asleep = new Set(ids);
+  await changeEvents(catalog, ({ status }, id) => (asleep.has(id) ? 'ENABLED' : status));
+}
+
+/** Sets TTL_ENABLE='OFF' on all tables, since the replayed binlog may have enabled it. */
+export function disableTtl(catalog: Catalog): Promise<void> {
+  return catalog.change((schema) => {
+    for (const { info, tables } of schema.snapshot.databases.values()) {
+      for (const table of tables.values()) {
+        const disabled = withTtlDisabled(table);
+        if (disabled !== table) schema.putTable(info, disabled);
+      }
+    }
+  });
+}
+
+type EventInfo = NonNullable<ProgramInfo['event']>;
+
+function changeEvents(
+  catalog: Catalog,
+  statusOf: (event: EventInfo, id: number) => EventInfo['status'],
+): Promise<readonly number[]> {
+  return catalog.change((schema) => {
+    const changed: number[] = [];
+    for (const { info, programs } of schema.snapshot.databases.values()) {
+      for (const program of programs?.values() ?? []) {
+        const { event, id } = program;
+        const status = event && statusOf(event, id);
+        if (event === undefined || status === undefined || status === event.status) continue;
+        schema.putProgram(info, { ...program, event: { ...event, status } });
+        changed.push(id);
+      }
+    }
+    return changed;
+  });
+}
+
+/** An older gateway would let the entries go stale, so the indexes are backfilled again after its upgrade. */
+function withoutSpatialEntries(table: TableInfo): TableInfo {
+  return { ...table, indexes: table.indexes.map(({ spatialFormat: _, ...index }) => index) };
+}
+
+async function putAll(schema: SchemaEdit, pairs: readonly KvPair[], keepsSpatialEntries: boolean): Promise<void> {
+  const { transaction } = schema;
+  for (const prefix of KEPT_SERVICE) await clear(transaction, prefixRange(keyOf(prefix)));
+  const databases = pairs.filter(({ key }) => isWithin(key, databasesRange)).map(({ value }) => decodeDatabase(value));
+  const byId = new Map(databases.map((info) => [info.id as number, info]));
+  for (const info of databases) schema.putDatabase(info);
+  for (const { key, value } of pairs) {
+    if (key === nextGlobalIdKey) schema.skipIds(parseCounter(value));
+    if (key === binlogSettingsKey) await putLogSettings(transaction, decodeBinlogSettings(value));
+    if (!isKept(key) || isWithin(key, databasesRange)) continue;
+    const definition = definitionOf(key);
+    const owner = definition?.kind === 'table' ? byId.get(definition.databaseId) : undefined;
+    if (owner !== undefined) {
+      const table = withTtlDisabled(decodeTable(owner.id, value));
+      schema.putTable(owner, keepsSpatialEntries ? table : withoutSpatialEntries(table));
+    } else if (isWithin(key, programsRange)) {
+      const program = decodeProgram(value);
+      const home = byId.get(program.databaseId);
+      if (home !== undefined) schema.putProgram(home, program);
+    } else transaction.put(key, value);
+  }
+  transaction.put(accountsVersionKey, Buffer.from(String(transaction.startTs)));
+}
+
+/** Deletes a range. Without this, the new cluster's own root account would be added to the restored accounts. */
+async function clear(transaction: Transaction, range: KeyRange): Promise<void> {
+  const scanner = transaction.scan(range, {});
+  try {
+    for (let page = await scanner.next(PAGE); page.length > 0; page = await scanner.next(PAGE))
+      for (const { key } of page) transaction.delete(key);
+  } finally {
+    scanner.close();
+  }
+}
+
+/** Restores the user-configurable binlog settings, and keeps the identity of this cluster's own log. */
+async function putLogSettings(transaction: Transaction, restored: BinlogSettings): Promise<void> {
+  const own = await transaction.get(binlogSettingsKey);
+  if (own === undefined) return;
+  const { maxFileBytes, rowMetadata, expireSeconds, keepsExpired, slotMaxBytes } = restored;
+  const settings = {
+    ...decodeBinlogSettings(own),
+    maxFileBytes,
+    rowMetadata,
+    expireSeconds,
+    keepsExpired,
+    slotMaxBytes,
+  };
+  transaction.put(binlogSettingsKey, encodeBinlogRecord(settings));
+}
+
+/** The key ranges of persistent settings, most of which the binlog does not record. See `restoreSettings`. */
+export const settingRanges: readonly KeyRange[] = [
+  prefixRange(keyOf('mshoal:variable:')),
+  { start: binlogSettingsKey, end: nextKey(binlogSettingsKey) },
+];
+
+/** Replaces the persistent settings with `pairs`, which must hold all keys of `settingRanges`. */
+export function restoreSettings(storage: Storage, pairs: readonly KvPair[]): Promise<void> {
+  return inTransaction(storage, async (transaction) => {
+    await clear(transaction, settingRanges[0] as KeyRange);
+    for (const { key, value } of pairs) {
+      if (key === binlogSettingsKey) await putLogSettings(transaction, decodeBinlogSettings(value));
+      else transaction.put(key, value);
+    }
+  });
+}
+
+/** Returns the reason why the cluster cannot be restored into, or undefined if it can. */
+export async function whyNotEmpty(
+  catalog: Catalog,
+  accounts: readonly { readonly user: string }[],
+): Promise<string | undefined> {
+  const { databases } = await catalog.reload();
+  const [database] = databases.keys();
+  if (database !== undefined) return `it has a database, ${database}`;
+  const account = accounts.find(({ user }) => user !== 'root');
+  if (account !== undefined) return `it has an account, ${account.user}`;
+  // Gateways may have cached data for earlier tables with the same ids.
+  return catalog.isShared && catalog.snapshot().version > 0 ? 'it had databases before' : undefined;
+}

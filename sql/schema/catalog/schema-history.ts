@@ -1,0 +1,318 @@
+/**
+ * The history of schema versions. Each version stores the id of its DDL job and a diff with the previous definitions of
+ * the objects that it changed. Undoing these diffs, starting from the latest schema, gives the schema as of an earlier
+ * commit timestamp.
+ *
+ * The last `KEPT_VERSIONS` versions are retained, plus any that a reader of the history has pinned by calling `need`.
+ * The binlog writer pins the versions that it has not read yet.
+ */
+
+import {
+  defined,
+  type Key,
+  type KvPair,
+  NO_TS,
+  reportIfBug,
+  type TimerHandle,
+  type Timers,
+  type Ts,
+} from '../../../base/index.ts';
+import type { DatabaseInfo, TableInfo } from '../../../engine/index.ts';
+import { MAX_REMOTE_VALUE_BYTES, type Reader, type Storage, type Transaction } from '../../../tikv-lite/index.ts';
+import type { CatalogDatabase, CatalogSnapshot } from './catalog-snapshot.ts';
+import { encodeCounter, parseCounter } from './id-allocator.ts';
+import { decodeDatabase, decodeTable, encodeDatabase, encodeTable } from './meta-json.ts';
+import {
+  endedJobKey,
+  historyNeedKey,
+  historyNeeds,
+  oldestVersionKey,
+  schemaDiffKey,
+  schemaDiffPartKey,
+  schemaTimeKey,
+} from './meta-keys.ts';
+import { changeKeys } from './metadata-transaction.ts';
+
+const KEPT_VERSIONS = 4096;
+/** The maximum number of old versions that one change prunes, so that a long history is deleted in small steps. */
+const FORGOTTEN_AT_ONCE = 4;
+const MAX_NEEDS = 64;
+/**
+ * DROP DATABASE can touch any number of tables. A diff that exceeds the maximum value size is split into parts of this
+ * size.
+ */
+const PART_BYTES = 1 << 20;
+/** How long a commit timestamp waits to be written together with the next schema change. */
+const NOTE_MS = 500;
+/** How many recent versions are checked at startup for commit timestamps that a crashed process did not persist. */
+const MENDED_VERSIONS = 8;
+
+interface TableBefore {
+  readonly databaseId: number;
+  readonly id: number;
+  /** The previous definition in its stored form, or null if the table did not exist. */
+  readonly before: unknown;
+}
+
+/** The stored diff of a schema version. Earlier releases stored only the version number. */
+export interface SchemaDiff {
+  readonly version: number;
+  readonly jobId?: number | undefined;
+  readonly startTs?: string;
+  readonly databases?: readonly { readonly id: number; readonly before: unknown }[];
+  readonly tables?: readonly TableBefore[];
+  /** Present instead of `tables` when the diff is split. It is the number of additional values. */
+  readonly parts?: number;
+}
+
+/** The previous definitions of the objects that a change touched. */
+export interface TouchedSchema {
+  readonly databases: ReadonlyMap<number, DatabaseInfo | undefined>;
+  readonly tables: ReadonlyMap<number, { readonly databaseId: number; readonly before: TableInfo | undefined }>;
+}
+
+function toJson(bytes: Uint8Array): unknown {
+  return JSON.parse(Buffer.from(bytes).toString());
+}
+
+function fromJson(json: unknown): Buffer {
+  return Buffer.from(JSON.stringify(json));
+}
+
+/** Writes a version's diff. `mayCut` returns whether all readers of the history support split diffs. */
+export async function putDiff(
+  transaction: Transaction,
+  { version, jobId }: Pick<SchemaDiff, 'version' | 'jobId'>,
+  touched: TouchedSchema,
+  mayCut: () => Promise<boolean>,
+): Promise<void> {
+  const head: SchemaDiff = {
+    version,
+    ...(jobId === undefined ? {} : { jobId }),
+    startTs: String(transaction.startTs),
+    databases: [...touched.databases].map(([id, before]) => ({
+      id,
+      before: before === undefined ? null : toJson(encodeDatabase(before)),
+    })),
+  };
+  // The JSON is concatenated as bytes. For a large database, building one object and one string would exhaust the heap.
+  const tables = [...touched.tables].flatMap(([id, { databaseId, before }], i) => [
+    Buffer.from(`${i === 0 ? '' : ','}{"databaseId":${databaseId},"id":${id},"before":`),
+    before === undefined ? Buffer.from('null') : encodeTable(before),
+    Buffer.from('}'),
+  ]);
+  const opening = Buffer.from(`${JSON.stringify(head).slice(0, -1)},"tables":[`);
+  const whole = Buffer.concat([opening, ...tables, Buffer.from(']}')]);
+  if (whole.length <= MAX_REMOTE_VALUE_BYTES || !(await mayCut())) {
+    transaction.put(schemaDiffKey(version), whole);
+    return;
+  }
+  const parts = Math.ceil(whole.length / PART_BYTES);
+  transaction.put(schemaDiffKey(version), fromJson({ ...head, parts }));
+  for (let part = 0; part < parts; part++)
+    transaction.put(schemaDiffPartKey(version, part), whole.subarray(part * PART_BYTES, (part + 1) * PART_BYTES));
+}
+
+/** Reads the value under the version's own key, without any parts. */
+async function readHead(reader: Reader, version: number): Promise<SchemaDiff | undefined> {
+  const value = await reader.get(schemaDiffKey(version));
+  return value === undefined ? undefined : (toJson(value) as SchemaDiff);
+}
+
+async function readDiff(reader: Reader, version: number): Promise<SchemaDiff | undefined> {
+  const head = await readHead(reader, version);
+  if (head?.parts === undefined) return head;
+  const parts: Uint8Array[] = [];
+  while (parts.length < head.parts) {
+    const part = await reader.get(schemaDiffPartKey(version, parts.length));
+    parts.push(defined(part, 'a part of a split schema diff is missing'));
+  }
+  return toJson(Buffer.concat(parts)) as SchemaDiff;
+}
+
+/** Returns the diffs from `first` to `last`, or undefined if one is pruned, split, or of an earlier release. */
+export async function readDiffs(reader: Reader, first: number, last: number): Promise<SchemaDiff[] | undefined> {
+  const keys = Array.from({ length: last - first + 1 }, (_, i) => schemaDiffKey(first + i));
+  const diffs = [...(await reader.batchGet(keys)).values()].map((value) => toJson(value) as SchemaDiff);
+  return diffs.length === keys.length && diffs.every(({ tables }) => tables !== undefined) ? diffs : undefined;
+}
+
+/** Prunes versions that are no longer needed, together with the jobs that finished in them. */
+export async function forgetOldVersions(transaction: Transaction, newest: number): Promise<void> {
+  const last = newest - KEPT_VERSIONS;
+  if (last < 1) return;
+  let oldest = Number(parseCounter(await transaction.get(oldestVersionKey))) || 1;
+  const neededSince = await oldestNeed(transaction);
+  for (let i = 0; i < FORGOTTEN_AT_ONCE && oldest <= last; i++, oldest++) {
+    // The schema at a time is found by undoing all later versions, so the first version after that time must be
+    // retained.
+    const time = parseCounter(await transaction.get(schemaTimeKey(oldest)));
+    if (neededSince !== undefined && time > neededSince) break;
+    const { jobId, parts = 0 } = (await readHead(transaction, oldest)) ?? {};
+    for (let part = 0; part < parts; part++) transaction.delete(schemaDiffPartKey(oldest, part));
+    if (jobId !== undefined) transaction.delete(endedJobKey(jobId));
+    transaction.delete(schemaDiffKey(oldest));
+    transaction.delete(schemaTimeKey(oldest));
+  }
+  transaction.put(oldestVersionKey, encodeCounter(BigInt(oldest)));
+}
+
+async function oldestNeed(reader: Reader): Promise<bigint | undefined> {
+  const scanner = reader.scan(historyNeeds, {});
+  let oldest: bigint | undefined;
+  try {
+    for (const { value } of (await scanner.next(MAX_NEEDS)) as readonly KvPair[]) {
+      const since = parseCounter(value);
+      if (oldest === undefined || since < oldest) oldest = since;
+    }
+  } finally {
+    scanner.close();
+  }
+  return oldest;
+}
+
+export class SchemaHistory {
+  readonly #storage: Storage;
+  readonly #timers: Timers;
+  /** Commit timestamps that are not in the store yet, by version. */
+  readonly #times = new Map<number, Ts>();
+  #timer: TimerHandle | undefined;
+  #noted: Promise<void> = Promise.resolve();
+
+  constructor(storage: Storage, timers: Timers) {
+    this.#storage = storage;
+    this.#timers = timers;
+  }
+
+  /**
+   * Queues a version's commit timestamp, which its own transaction cannot know, to be persisted with the next change or
+   * after a short delay. `mend` recovers timestamps that a crash loses.
+   */
+  committed(version: number, commitTs: Ts): void {
+    this.#times.set(version, commitTs);
+    this.#timer ??= this.#timers.after(NOTE_MS, () => {
+      this.#noted = this.#writeTimes();
+    });
+  }
+
+  /** Writes the queued commit timestamps of earlier versions in the transaction of a schema change. */
+  putTimes(transaction: Transaction): void {
+    for (const [version, time] of this.#times) transaction.put(schemaTimeKey(version), encodeCounter(time));
+  }
+
+  /** Call this after the transaction passed to `putTimes` has committed. */
+  timesAreKept(): void {
+    this.#times.clear();
+  }
+
+  async #writeTimes(): Promise<void> {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    const times = [...this.#times];
+    if (times.length === 0) return;
+    const changes = times.map(([version, time]) => ({ key: schemaTimeKey(version), value: encodeCounter(time) }));
+    await changeKeys(this.#storage, changes).then(() => {
+      for (const [version] of times) this.#times.delete(version);
+    }, reportIfBug);
+  }
+
+  /** Resolves when nothing is left to write. */
+  async settled(): Promise<void> {
+    await this.#noted;
+    await this.#writeTimes();
+  }
+
+  /**
+   * Pins the history after `since` for the consumer `name`. Call it again to advance the pin, or with undefined to
+   * remove it.
+   */
+  need(name: string, since: Ts | undefined): Promise<void> {
+    const value = since === undefined ? undefined : encodeCounter(since);
+    return changeKeys(this.#storage, [{ key: historyNeedKey(name), value }]);
+  }
+
+  /** Recovers the commit timestamps that a crashed process did not persist. */
+  async mend(newest: number): Promise<void> {
+    for (let version = newest; version > 0 && version > newest - MENDED_VERSIONS; version--) {
+      const ts = await this.#storage.currentTs();
+      const reader = this.#storage.snapshot(ts);
+      if ((await reader.get(schemaTimeKey(version))) !== undefined) continue;
+      const diff = await readHead(reader, version);
+      if (diff?.startTs === undefined) return;
+      this.committed(version, await this.#firstSeen(schemaDiffKey(version), BigInt(diff.startTs), ts));
+    }
+    await this.settled();
+  }
+
+  /**
+   * Finds the commit timestamp of `key` by binary search. The key must be absent at `from` and present at `to`. It is
+   * written only once, so GC has removed none of its versions and reads below the safe point are valid.
+   */
+  async #firstSeen(key: Key, from: bigint, to: bigint): Promise<Ts> {
+    let [absent, present] = [from, to];
+    while (present - absent > 1n) {
+      const middle = (absent + present) / 2n;
+      const value = await this.#storage.snapshot(middle as Ts, { isWaitedFor: true }).get(key);
+      if (value === undefined) absent = middle;
+      else present = middle;
+    }
+    return present as Ts;
+  }
+
+  /** Returns the commit timestamp of a version, or NO_TS if it is unknown. */
+  async timeOf(reader: Reader, version: number): Promise<Ts> {
+    return parseCounter(await reader.get(schemaTimeKey(version))) as Ts;
+  }
+
+  /**
+   * Returns the databases and tables as of a commit timestamp by undoing diffs from `newest`, so it does not depend on
+   * the GC safe point. Returns undefined if the history does not go back that far.
+   */
+  async databasesAt(ts: Ts, newest: CatalogSnapshot): Promise<ReadonlyMap<string, CatalogDatabase> | undefined> {
+    await this.settled();
+    const reader = this.#storage.snapshot(await this.#storage.currentTs());
+    const schema = new PastSchema(newest);
+    for (let { version } = newest; version > 0; version--) {
+      const time = await this.timeOf(reader, version);
+      if (time !== NO_TS && time <= ts) break;
+      const diff = await readDiff(reader, version);
+      if (diff?.tables === undefined) return undefined;
+      schema.undo(diff);
+    }
+    return schema.databases();
+  }
+}
+
+/** A schema, indexed by id, on which diffs are undone one by one. */
+class PastSchema {
+  readonly #databases = new Map<number, DatabaseInfo>();
+  readonly #tables = new Map<number, TableInfo>();
+
+  constructor({ databases }: CatalogSnapshot) {
+    for (const { info, tables } of databases.values()) {
+      this.#databases.set(info.id, info);
+      for (const table of tables.values()) this.#tables.set(table.id, table);
+    }
+  }
+
+  undo({ databases = [], tables = [] }: SchemaDiff): void {
+    for (const { id, before } of databases) {
+      if (before === null) this.#databases.delete(id);
+      else this.#databases.set(id, decodeDatabase(fromJson(before)));
+    }
+    for (const { databaseId, id, before } of tables) {
+      if (before === null) this.#tables.delete(id);
+      else this.#tables.set(id, decodeTable(databaseId as TableInfo['databaseId'], fromJson(before)));
+    }
+  }
+
+  databases(): ReadonlyMap<string, CatalogDatabase> {
+    const tables = [...this.#tables.values()];
+    return new Map(
+      [...this.#databases.values()].map((info) => {
+        const own = tables.filter(({ databaseId }) => databaseId === info.id);
+        return [info.name, { info, tables: new Map(own.map((table) => [table.name, table])) }];
+      }),
+    );
+  }
+}

@@ -1,0 +1,137 @@
+/**
+ * The KV records through which SQL gateways coordinate schema changes:
+ * - One per gateway, with its lease, its schema version and the table claims that it has acknowledged.
+ * - One per table claim, which is a DDL statement's request for exclusive access to that table.
+ * - One per pending RPC between gateways.
+ */
+
+import { type Key, type KeyRange, keyOf, keyToBytes, prefixRange, type Ts } from '../../../base/index.ts';
+import type { Reader } from '../../../tikv-lite/index.ts';
+import { decodeQuestion, QUESTION_PREFIX, type Question } from './gateway-rpc.ts';
+import { parseCounter } from './id-allocator.ts';
+import { accountsVersionKey, schemaVersionKey } from './meta-keys.ts';
+
+const GATEWAY_PREFIX = 'mshoal:gateway:g:';
+const CLAIM_PREFIX = 'mshoal:gateway:t:';
+/** The range of the gateways' own records, which change with every renewal of a lease. */
+export const gatewayRecords: KeyRange = prefixRange(keyOf(GATEWAY_PREFIX));
+const RECORDS: KeyRange = prefixRange(keyOf('mshoal:gateway:'));
+export const MAX_SERVER_ID = 2047;
+/** Changes with every claim, so that polling one key detects new claims. */
+export const claimNewsKey: Key = keyOf('mshoal:gateway-claims');
+const PAGE = 256;
+
+export interface GatewayRecord {
+  readonly gatewayId: string;
+  /** From 1 to 2047, and unique among registered gateways. It is part of each connection id. */
+  readonly serverId: number;
+  /** Where its clients connect, host:port. */
+  readonly address: string;
+  /** False for a columnar node, which has no client sessions. */
+  readonly hasClients?: boolean | undefined;
+  /** When it registered. A gateway that was evicted registers again with a new timestamp. */
+  readonly registeredTs: Ts;
+  /** The gateway's commits are at or below this timestamp. After it, other gateways may evict it. */
+  readonly leaseUntil: Ts;
+  /** The schema version that all its new statements are planned with. */
+  readonly schemaVersion: number;
+  /** The version of the accounts that its logins require. Absent if each of its logins asks a store. */
+  readonly accountsVersion?: string | undefined;
+  /** The claims and locks that it has acknowledged: it blocks conflicting local writers and has none left. */
+  readonly acknowledged: readonly string[];
+  /** The newest feature version that it supports. It is stored as `ways`, which the first gateways left out. */
+  readonly featureVersion: number;
+  /** Set if it was started with `--hold-upgrade`. */
+  readonly holdsUpgrade?: boolean | undefined;
+  /** For each table that an open transaction wrote under an outdated schema version, the oldest such version. */
+  readonly olderWrites?: Readonly<Record<string, number>> | undefined;
+  /** The explicit locks that its sessions hold or are waiting for. */
+  readonly locks?: readonly LockRecord[] | undefined;
+}
+
+/** An explicit lock that a session holds until it unlocks. */
+export interface LockRecord {
+  /** Unique in the cluster. */
+  readonly name: string;
+  /** The ids of the tables that are locked for READ and for WRITE. */
+  readonly read?: readonly number[] | undefined;
+  readonly write?: readonly number[] | undefined;
+  /** A server-wide lock: 'read' blocks all changes, and 'backup' blocks only DDL. */
+  readonly server?: 'read' | 'backup' | undefined;
+}
+
+/** An exclusive claim of a table by DDL. It is in effect on every gateway that has acknowledged it. */
+export interface ClaimRecord {
+  readonly tableId: number;
+  readonly claimId: string;
+  readonly gatewayId: string;
+  /** The name of the LOCK TABLES lock that the DDL's session holds on the table. */
+  readonly own?: string | undefined;
+}
+
+export interface SchemaRecords {
+  /** The latest schema version. */
+  readonly schemaVersion: number;
+  readonly accountsVersion: string;
+  readonly gateways: ReadonlyMap<string, GatewayRecord>;
+  readonly claims: readonly ClaimRecord[];
+  readonly questions: readonly Question[];
+}
+
+export function gatewayKey(gatewayId: string): Key {
+  return keyOf(`${GATEWAY_PREFIX}${gatewayId}`);
+}
+
+export function claimKey(tableId: number): Key {
+  return keyOf(`${CLAIM_PREFIX}${tableId}`);
+}
+
+export function encodeGateway({ featureVersion: ways, ...record }: GatewayRecord): Buffer {
+  const { registeredTs, leaseUntil } = record;
+  return Buffer.from(JSON.stringify({ ...record, ways, registeredTs: `${registeredTs}`, leaseUntil: `${leaseUntil}` }));
+}
+
+export function decodeGateway(value: Uint8Array): GatewayRecord {
+  const { ways = 0, ...record } = JSON.parse(Buffer.from(value).toString()) as GatewayRecord & {
+    readonly ways?: number;
+  };
+  return {
+    ...record,
+    featureVersion: ways,
+    registeredTs: BigInt(record.registeredTs) as Ts,
+    leaseUntil: BigInt(record.leaseUntil) as Ts,
+  };
+}
+
+export function encodeClaim(record: ClaimRecord): Buffer {
+  return Buffer.from(JSON.stringify(record));
+}
+
+/** All records as `reader` sees them. */
+export async function readSchemaRecords(reader: Reader): Promise<SchemaRecords> {
+  const gateways = new Map<string, GatewayRecord>();
+  const claims: ClaimRecord[] = [];
+  const questions: Question[] = [];
+  const scanner = reader.scan(RECORDS, {});
+  try {
+    const [versions, first] = await Promise.all([
+      reader.batchGet([schemaVersionKey, accountsVersionKey]),
+      scanner.next(PAGE),
+    ]);
+    for (let page = first; page.length > 0; page = await scanner.next(PAGE)) {
+      for (const { key, value } of page) {
+        const name = keyToBytes(key).toString('latin1');
+        if (name.startsWith(QUESTION_PREFIX)) questions.push(decodeQuestion(value));
+        else if (name.startsWith(GATEWAY_PREFIX)) {
+          const record = decodeGateway(value);
+          gateways.set(record.gatewayId, record);
+        } else claims.push(JSON.parse(Buffer.from(value).toString()) as ClaimRecord);
+      }
+    }
+    const schemaVersion = Number(parseCounter(versions.get(schemaVersionKey)));
+    const accountsVersion = Buffer.from(versions.get(accountsVersionKey) ?? []).toString('latin1');
+    return { schemaVersion, accountsVersion, gateways, claims, questions };
+  } finally {
+    scanner.close();
+  }
+}

@@ -1,0 +1,746 @@
+/**
+ * Coordinates schema changes among SQL gateways, with a schema lease as in F1 and TiDB and metadata locks that span
+ * gateways.
+ *
+ * Each gateway holds a lease: a record with a timestamp up to which its transactions may commit without further checks
+ * (`CommitBound`). DDL that needs exclusive access claims its tables, and waits until every gateway acknowledges that
+ * it has no writers on them and blocks new ones. Every schema change then waits until all gateways have loaded the new
+ * version. An unresponsive gateway is waited for until its lease expires, and is then evicted.
+ *
+ * This is safe because a commit at or below `leaseUntil` precedes everything that happens after the lease. A commit
+ * above it first renews the record. That fails if the gateway was evicted, and then `registration.ts` decides whether
+ * its open transactions may still commit. Only PD timestamps are compared, never clocks. Eviction and renewal write the same key, so only one
+ * of them can commit.
+ */
+
+import {
+  composeTs,
+  type Env,
+  hasFeature,
+  type Logger,
+  NEWEST_FEATURE_VERSION,
+  NO_TS,
+  PeriodicTask,
+  pause,
+  physicalMsOf,
+  recoverWith,
+  reportIfBug,
+  type Ts,
+  type ValueOrPromise,
+} from '../../../base/index.ts';
+import { SqlError, sqlErrors } from '../../../engine/index.ts';
+import {
+  type CommitBound,
+  notifiedTask,
+  type Storage,
+  type Transaction,
+  TransactionError,
+} from '../../../tikv-lite/index.ts';
+import type { SchemaLease } from './bounded-storage.ts';
+import type { SharedLocks } from './explicit-locks.ts';
+import { putFeatureRecord, readFeatureRecord } from './feature-record.ts';
+import { SharedFeatures } from './gateway-features.ts';
+import { deleteGatewayRpcs, GatewayRpc } from './gateway-rpc.ts';
+import { parseCounter } from './id-allocator.ts';
+import { schemaVersionKey } from './meta-keys.ts';
+import type { ExclusiveClaim, MetadataLocks, TableWait } from './metadata-locks.ts';
+import { inTransaction } from './metadata-transaction.ts';
+import { locksLost, Registration, renewalFailed } from './registration.ts';
+import { RemoteLocks } from './remote-locks.ts';
+import {
+  claimKey,
+  claimNewsKey,
+  decodeGateway,
+  encodeClaim,
+  encodeGateway,
+  type GatewayRecord,
+  gatewayKey,
+  type LockRecord,
+  MAX_SERVER_ID,
+  readSchemaRecords,
+  type SchemaRecords,
+} from './schema-records.ts';
+import type { ServerLocks } from './server-locks.ts';
+
+/** The lease duration, which is how long an unresponsive gateway can delay schema changes. */
+export const SCHEMA_LEASE_MS = 10_000;
+/** How often a gateway polls all coordination records while a change is in progress or there are no change notices. */
+const LOOK_MS = 200;
+/**
+ * For `ALERT_MS` after a change, a gateway checks at this interval whether it has something to acknowledge. Without change
+ * notices it also polls the schema version key and the claim key.
+ */
+const GLANCE_MS = 20;
+const ALERT_MS = 10_000;
+/** How often a waiting schema change polls for acknowledgements. */
+const WAIT_MS = 10;
+/** The initial and maximum time for which waiting DDL blocks new writers in one attempt. */
+const FIRST_HOLD_MS = 250;
+const MAX_HOLD_MS = 1000;
+const RENEW_BELOW_MS = (SCHEMA_LEASE_MS * 2) / 3;
+/**
+ * A gateway that has begun no transaction since its last renewal renews at the multiples of this interval. Idle gateways
+ * thus write together, and share the Raft messages and disk syncs.
+ */
+const IDLE_RENEWAL_MS = SCHEMA_LEASE_MS / 2;
+/** A poll for a lease starts this much later than it is due, so that it does not find the lease just short of due. */
+const TIMER_SLACK_MS = 10;
+/** How long a commit beyond the lease waits for its renewal. */
+const RENEWAL_WAIT_MS = 20_000;
+const RENEWAL_RETRY_MS = 100;
+/** How long a schema change keeps waiting while the gateway records cannot be read. */
+const UNSEEN_LIMIT_MS = 60_000;
+/** Logins do not rely on the last part of a lease, because PD's time jumps ahead when its leader changes. */
+const LOGIN_MARGIN_MS = 4000;
+
+export interface SchemaSyncHost {
+  readonly metadataLocks: MetadataLocks;
+  readonly serverLocks: ServerLocks;
+  /** Returns the latest schema version loaded on this gateway. */
+  version(): number;
+  /** Loads the latest schema and returns its version. */
+  reload(): Promise<number>;
+  /** Called after another gateway had exclusive access to the table, to invalidate cached state. */
+  tableChanged(tableId: number): void;
+}
+
+/** The local lock that is held for another gateway's claim. */
+interface MadeWay {
+  readonly tableId: number;
+  readonly lock: ExclusiveClaim;
+}
+
+interface ClaimWait extends TableWait {
+  readonly deadlineMs: number;
+  /** How long writers are blocked in one attempt. */
+  readonly holdMs: number;
+}
+
+const NO_LOCKS: readonly LockRecord[] = [];
+
+export class SchemaSync implements SchemaLease, SharedLocks {
+  readonly gatewayId: string;
+  readonly mail: GatewayRpc;
+  /** Reports expired leases. */
+  logger: Logger | undefined;
+  readonly features = new SharedFeatures(() => this.gateways());
+  /** Asks all gateways to keep the active feature version. Set it before `start`. */
+  holdsUpgrade = false;
+  readonly #address: string;
+  readonly #hasClients: boolean;
+  #serverId = 0;
+  readonly #onLost: (() => boolean)[] = [];
+  readonly #storage: Storage;
+  readonly #env: Env;
+  #host: SchemaSyncHost | undefined;
+  #registration: Registration;
+  /** By claim id and table. */
+  readonly #madeWay = new Map<string, MadeWay>();
+  /** The explicit locks of this gateway's sessions. `#foreignLocks` has those of other gateways. */
+  #locks = NO_LOCKS;
+  readonly #foreignLocks = new RemoteLocks();
+  /** This gateway's record as last written. */
+  #told: GatewayRecord | undefined;
+  /** The versions at the last poll. That of the accounts stays undefined if logins do not rely on the lease. */
+  #accountsVersion: string | undefined;
+  #polledSchemaVersion: number | undefined;
+  #turn: Promise<void> = Promise.resolve();
+  readonly #looks: PeriodicTask;
+  readonly #glances: PeriodicTask;
+  /** Schema changes come in bursts, so polling is faster until this time. */
+  #alertUntilMs = Number.NEGATIVE_INFINITY;
+  /** The value of the claim key at the last poll. */
+  #claimNews: string | undefined;
+  /** The time until the next poll if no notice arrives. */
+  #quietMs = LOOK_MS;
+  /** No transaction has begun since the lease was renewed. */
+  #isIdle = false;
+  #isClosed = false;
+  #claims = 0;
+  /** This gateway's active and pending claims. Any other stored claim of this gateway is stale and is deleted. */
+  readonly #held = new Set<string>();
+  /**
+   * The number of changes running under claims. Re-registration waits for them, because it does not carry their claims
+   * over.
+   */
+  #running = 0;
+
+  /** `address` is the host:port that clients connect to, or a name for a node without clients. */
+  constructor(env: Env, storage: Storage, address = '', hasClients = true) {
+    this.#env = env;
+    this.#storage = storage;
+    this.#address = address;
+    this.#hasClients = hasClients;
+    if (hasClients && storage.isTikv !== true) this.#accountsVersion = '';
+    this.gatewayId = Buffer.from(env.random.bytes(8)).toString('hex');
+    this.mail = new GatewayRpc(env, storage, this.gatewayId);
+    this.#registration = this.#lostRegistration();
+    // If the cluster is unreachable, the lease expires and commits beyond it wait.
+    this.#looks = notifiedTask({
+      timers: env.timers,
+      notices: storage.notices,
+      topics: ['schema', 'gateways'],
+      pollMs: LOOK_MS,
+      notifiedMs: () => this.#quietMs,
+      round: () => this.#look(),
+    });
+    this.#glances = new PeriodicTask({
+      timers: env.timers,
+      intervalMs: () => (env.clock.monotonicMs() < this.#alertUntilMs ? GLANCE_MS : Number.POSITIVE_INFINITY),
+      round: () => this.#glance(),
+    });
+  }
+
+  /** The commit bound for transactions that begin now. */
+  get commitBound(): CommitBound {
+    if (this.#isIdle) this.#looks.wake(LOOK_MS);
+    this.#isIdle = false;
+    return this.#registration;
+  }
+
+  /** From 1 to 2047, and unique among the cluster's gateways. */
+  get serverId(): number {
+    return this.#serverId;
+  }
+
+  /** Identifies the current registration, in records that are valid only as long as it is. */
+  get registeredTs(): Ts {
+    return this.#registration.registeredTs;
+  }
+
+  /** Whether this gateway believes that it is registered. False after `close`. */
+  get isRegistered(): boolean {
+    return !this.#registration.isLost;
+  }
+
+  /**
+   * Registers a callback for when this gateway finds that it was evicted and so has lost its cluster-wide locks.
+   * It returns whether it held any, in which case no open transaction may commit.
+   */
+  onLost(lost: () => boolean): void {
+    this.#onLost.push(lost);
+  }
+
+  /** Returns the registered gateways, including this one. */
+  async gateways(): Promise<readonly GatewayRecord[]> {
+    const { records } = await this.#records();
+    return [...records.gateways.values()];
+  }
+
+  covers(ts: Ts): boolean {
+    return !this.#registration.isLost && ts <= this.#registration.allowedUntil;
+  }
+
+  isRunning(): boolean {
+    return !this.#registration.isLost && this.#env.clock.monotonicMs() < this.#registration.runsUntilMs;
+  }
+
+  /** Extends the lease past `ts`. After an eviction, it registers again and loads the current schema. */
+  async extend(ts: Ts): Promise<void> {
+    const deadlineMs = this.#env.clock.monotonicMs() + RENEWAL_WAIT_MS;
+    while (!this.covers(ts)) {
+      if (this.#isClosed || this.#env.clock.monotonicMs() > deadlineMs) throw this.#renewalFailed();
+      await this.#look(ts).catch(recoverWith(() => pause(this.#env.timers, RENEWAL_RETRY_MS)));
+    }
+  }
+
+  /** Registers and loads the schema. No statement may run until it resolves. */
+  async start(host: SchemaSyncHost): Promise<void> {
+    this.#host = host;
+    await this.#look();
+    this.#looks.start();
+    this.#glances.start();
+  }
+
+  /** Checks two keys cheaply, and runs a full poll at once if anything has changed. */
+  async #glance(): Promise<void> {
+    if (this.#storage.notices?.isLive === true) {
+      if (this.#hasNews()) await this.#look();
+      return;
+    }
+    const [version, news] = await Promise.all([
+      this.#storage.getLatest(schemaVersionKey),
+      this.#storage.getLatest(claimNewsKey),
+    ]);
+    const claimNews = news && Buffer.from(news).toString();
+    if (
+      Number(parseCounter(version)) === this.#requireHost().version() &&
+      claimNews === this.#claimNews &&
+      !this.#hasNews()
+    )
+      return;
+    this.#claimNews = claimNews;
+    await this.#look();
+  }
+
+  /**
+   * Runs `change` while no transaction on any gateway writes the tables. While it waits, it blocks new writers only for
+   * short periods.
+   */
+  async withExclusive<T>(tableIds: readonly number[], wait: TableWait, change: () => Promise<T>): Promise<T> {
+    if (tableIds.length === 0) return change();
+    const { clock, timers } = this.#env;
+    const deadlineMs = clock.monotonicMs() + wait.timeoutMs;
+    for (let holdMs = FIRST_HOLD_MS; ; holdMs = Math.min(2 * holdMs, MAX_HOLD_MS)) {
+      let hasBegun = false;
+      const begin = (): Promise<T> => {
+        hasBegun = true;
+        return change();
+      };
+      try {
+        return await this.#withClaim(tableIds, { ...wait, deadlineMs, holdMs }, begin);
+      } catch (error) {
+        const isLate = error instanceof SqlError && error.errno === sqlErrors.lockWaitTimeout().errno;
+        if (hasBegun || !isLate || clock.monotonicMs() >= deadlineMs) throw error;
+        await pause(timers, Math.min(holdMs, deadlineMs - clock.monotonicMs()));
+      }
+    }
+  }
+
+  async #withClaim<T>(tableIds: readonly number[], wait: ClaimWait, change: () => Promise<T>): Promise<T> {
+    const { deadlineMs, holdMs, own, checkInterrupted } = wait;
+    const claimId = `${this.gatewayId}:${++this.#claims}`;
+    const registration = this.#registration;
+    this.#held.add(claimId);
+    try {
+      await this.#claim(tableIds, claimId, wait);
+    } catch (error) {
+      this.#held.delete(claimId);
+      throw error;
+    }
+    this.#running++;
+    try {
+      if (registration !== this.#registration) throw locksLost();
+      const { clock } = this.#env;
+      const untilMs = Math.min(deadlineMs, clock.monotonicMs() + holdMs);
+      const timeoutMs = Math.max(0, untilMs - clock.monotonicMs());
+      const begin = async (): Promise<T> => {
+        const wants = ({ acknowledged }: GatewayRecord): boolean => acknowledged.includes(claimId);
+        await this.#untilOthers(wants, untilMs, checkInterrupted);
+        return change();
+      };
+      const { metadataLocks } = this.#requireHost();
+      return await metadataLocks.withExclusive(tableIds, { timeoutMs, checkInterrupted, own }, begin);
+    } finally {
+      this.#running--;
+      this.#held.delete(claimId);
+      // If this fails, a later poll deletes the claim.
+      await this.#unclaim(tableIds, claimId).catch(reportIfBug);
+    }
+  }
+
+  async announce(lock: LockRecord): Promise<void> {
+    this.#locks = [...this.#locks, lock];
+    await this.#transact((transaction) => transaction.put(claimNewsKey, Buffer.from(lock.name)));
+    await this.#look();
+  }
+
+  /** Withdraws a lock. If the other gateways cannot be notified now, a later poll does it. */
+  async withdraw(name: string): Promise<void> {
+    const left = this.#locks.filter((lock) => lock.name !== name);
+    this.#locks = left.length === 0 ? NO_LOCKS : left;
+    if (this.#isClosed) return;
+    await this.#look()
+      .then(() => this.#transact((transaction) => transaction.put(claimNewsKey, Buffer.from(`${name} ended`))))
+      .catch(reportIfBug);
+  }
+
+  async heedless(): Promise<readonly string[]> {
+    return (await this.gateways())
+      .filter(({ featureVersion }) => !hasFeature(featureVersion, 'shared-locks'))
+      .map(({ address }) => address);
+  }
+
+  /** Gateways that are too old to enforce locks are not waited for. */
+  untilHeeded(name: string, untilMs: number, keepWaiting: () => void): Promise<void> {
+    const isDone = ({ acknowledged, featureVersion }: GatewayRecord): boolean =>
+      !hasFeature(featureVersion, 'shared-locks') || acknowledged.includes(name);
+    return this.#untilOthers(isDone, untilMs, () => {
+      if (!this.#locks.some((lock) => lock.name === name)) throw locksLost();
+      keepWaiting();
+    });
+  }
+
+  /**
+   * Resolves when every gateway has loaded `version` or later and has no open transaction that wrote the table under an
+   * older version. `keepWaiting` is called periodically and can abort the wait by throwing.
+   */
+  untilWritten(tableId: number, version: number, keepWaiting: () => ValueOrPromise<void>): Promise<void> {
+    const isDone = ({ schemaVersion, olderWrites }: GatewayRecord): boolean =>
+      schemaVersion >= version && (olderWrites?.[tableId] ?? version) >= version;
+    return this.#untilOthers(isDone, Number.POSITIVE_INFINITY, keepWaiting);
+  }
+
+  /** Resolves when every gateway works with `version` or a later one, or has lost its lease. */
+  published(version: number): Promise<void> {
+    this.#beAlert();
+    this.#storage.notices?.publish('schema');
+    return this.#untilOthers(({ schemaVersion }) => schemaVersion >= version, Number.POSITIVE_INFINITY);
+  }
+
+  /** See `AccountsLease`. A restore replaces the accounts as a part of a schema change. */
+  leasedAccountsVersion(): string | undefined {
+    const { isLost, runsUntilMs } = this.#registration;
+    if (isLost || this.#env.clock.monotonicMs() > runsUntilMs - LOGIN_MARGIN_MS) return undefined;
+    const isPolled = this.#polledSchemaVersion === this.#requireHost().version();
+    return isPolled && this.features.has('leased-accounts') ? this.#accountsVersion : undefined;
+  }
+
+  async accountsPublished(): Promise<void> {
+    this.#storage.notices?.publish('schema');
+    await this.#look().catch(recoverWith(() => (this.#polledSchemaVersion = undefined)));
+    const knows = ({ accountsVersion }: GatewayRecord, newest: SchemaRecords): boolean =>
+      accountsVersion === undefined || accountsVersion === newest.accountsVersion;
+    await this.#untilOthers(knows, Number.POSITIVE_INFINITY);
+  }
+
+  /** Deregisters this gateway. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#looks.close();
+    this.#glances.close();
+    await this.#turn;
+    this.#registration.isLost = true;
+    for (const key of [...this.#madeWay.keys()]) this.#takeBack(key);
+    this.#foreignLocks.giveAllBack();
+    // If this fails, other gateways wait until the lease expires.
+    await this.#removeGateway(this.gatewayId, { onlyExpired: false }).catch(reportIfBug);
+  }
+
+  // ---- the lease ------------------------------------------------------------------------------------------------------
+
+  #lostRegistration(): Registration {
+    const registration = new Registration(NO_TS, (of, commitTs) => this.#allow(of, commitTs));
+    registration.isLost = true;
+    registration.outcome = locksLost();
+    return registration;
+  }
+
+  async #allow(registration: Registration, commitTs: Ts): Promise<void> {
+    const deadlineMs = this.#env.clock.monotonicMs() + RENEWAL_WAIT_MS;
+    while (!registration.allows(commitTs)) {
+      if (this.#isClosed) throw locksLost();
+      if (this.#env.clock.monotonicMs() > deadlineMs) throw this.#renewalFailed();
+      await this.#look(commitTs).catch(recoverWith(() => pause(this.#env.timers, RENEWAL_RETRY_MS)));
+    }
+  }
+
+  #renewalFailed(): TransactionError {
+    if (!this.#isClosed)
+      this.logger?.warn(
+        {},
+        'failed to renew the schema lease; statements fail with error 8027 until PD and the stores respond',
+      );
+    return renewalFailed(this.#storage.outageCause?.());
+  }
+
+  /** Polls the records of other gateways and updates this gateway's own. Polls run serially. */
+  #look(leaseBeyond?: Ts): Promise<void> {
+    const looked = this.#turn.then(() => this.#lookNow(leaseBeyond));
+    this.#turn = looked.catch(recoverWith(() => this.#looks.wake(LOOK_MS)));
+    return looked;
+  }
+
+  async #lookNow(leaseBeyond: Ts = NO_TS): Promise<void> {
+    if (this.#isClosed) return;
+    this.#quietMs = LOOK_MS;
+    const { ts, records } = await this.#records();
+    const own = records.gateways.get(this.gatewayId);
+    if (own === undefined || own.registeredTs !== this.#registration.registeredTs) return this.#register();
+    await this.#follow(records);
+    for (const { gatewayId, claimId, tableId } of records.claims)
+      if (gatewayId === this.gatewayId && !this.#held.has(claimId)) await this.#unclaim([tableId], claimId);
+    this.mail.receive(records.questions);
+    await this.#removeExpired(ts, records);
+    const isLow = physicalMsOf(ts) > this.#renewalMs(own.leaseUntil);
+    if (isLow || leaseBeyond > own.leaseUntil || this.#hasNews()) await this.#tell();
+    if (this.#isInProgress(records)) this.#looks.wake(LOOK_MS);
+    else this.#quietMs = Math.max(LOOK_MS, this.#untilLeaseEventMs(ts, records));
+  }
+
+  /** Returns whether something may need this gateway's attention without a further notice. */
+  #isInProgress({ claims, questions }: SchemaRecords): boolean {
+    const hasOlderWrites = Object.keys(this.#told?.olderWrites ?? {}).length > 0;
+    return claims.length + questions.length + this.#foreignLocks.size > 0 || hasOlderWrites || !this.isRegistered;
+  }
+
+  /** Returns the physical time after which a lease is renewed. */
+  #renewalMs(leaseUntil: Ts): number {
+    const endMs = physicalMsOf(leaseUntil);
+    return this.#isIdle ? endMs - (endMs % IDLE_RENEWAL_MS) - IDLE_RENEWAL_MS : endMs - RENEW_BELOW_MS;
+  }
+
+  /** Returns the time from `ts` until this gateway's lease is due for renewal or that of another one expires. */
+  #untilLeaseEventMs(ts: Ts, { gateways }: SchemaRecords): number {
+    let dueMs = this.#renewalMs(this.#registration.allowedUntil);
+    for (const { gatewayId, leaseUntil } of gateways.values())
+      if (gatewayId !== this.gatewayId) dueMs = Math.min(dueMs, physicalMsOf(leaseUntil));
+    return Math.ceil(dueMs - physicalMsOf(ts)) + TIMER_SLACK_MS;
+  }
+
+  /** Starts a new registration, and decides what becomes of the transactions of the previous one. */
+  async #register(): Promise<void> {
+    const former = this.#registration;
+    former.isLost = true;
+    if (this.#held.size > 0 || this.#locks !== NO_LOCKS) former.outcome ??= locksLost();
+    this.#looks.wake(LOOK_MS);
+    if (this.#running > 0) return pause(this.#env.timers, RENEWAL_RETRY_MS);
+    this.#locks = NO_LOCKS;
+    const askedMs = this.#env.clock.monotonicMs();
+    const ts = await this.#storage.currentTs();
+    const registration = new Registration(ts, (of, commitTs) => this.#allow(of, commitTs));
+    let record = this.#record(ts, ts);
+    await this.#transact(async (transaction) => {
+      await this.#takeServerId(transaction);
+      record = this.#record(ts, ts);
+      transaction.put(gatewayKey(this.gatewayId), encodeGateway(record));
+    });
+    this.#told = record;
+    this.#storage.notices?.publish('gateways');
+    const { records } = await this.#records();
+    await this.#follow(records);
+    registration.allowedUntil = record.leaseUntil;
+    registration.runsUntilMs = askedMs + SCHEMA_LEASE_MS;
+    registration.schemaVersion = record.schemaVersion;
+    this.#registration = registration;
+    if (former.registeredTs !== NO_TS) this.#takeOver(former, records);
+    await this.#tell();
+  }
+
+  #takeOver(former: Registration, records: SchemaRecords): void {
+    for (const lost of this.#onLost) if (lost()) former.outcome ??= locksLost();
+    const hasOlderWrites = Object.keys(this.#requireHost().metadataLocks.olderWrites()).length > 0;
+    former.outcome ??= former.obstacleIn(records, hasOlderWrites) ?? this.#registration;
+    const { outcome } = former;
+    const next = outcome instanceof Registration ? 'continue' : `fail: ${outcome.message}`;
+    this.logger?.warn(
+      { expiredMs: physicalMsOf(this.registeredTs) - physicalMsOf(former.allowedUntil) },
+      `the schema lease expired because this gateway was overloaded, paused or disconnected; it is renewed, and open transactions ${next}`,
+    );
+  }
+
+  /**
+   * Keeps the previous server id if it is still free. Writing the record makes concurrent registrations conflict. Throws
+   * ConfigError if the cluster is newer than this release.
+   */
+  async #takeServerId(transaction: Transaction): Promise<void> {
+    const { gateways } = await readSchemaRecords(transaction);
+    const taken = new Set([...gateways.values()].map(({ serverId }) => serverId));
+    const features = await readFeatureRecord(transaction);
+    let last = features.lastServerId;
+    for (let tries = 0; this.#serverId === 0 || (taken.has(this.#serverId) && tries < MAX_SERVER_ID); tries++) {
+      last = (last % MAX_SERVER_ID) + 1;
+      this.#serverId = last;
+    }
+    putFeatureRecord(transaction, { ...features, lastServerId: last });
+  }
+
+  /** Loads a newer schema if there is one, then locks newly claimed tables and unlocks those no longer claimed. */
+  async #follow(records: SchemaRecords): Promise<void> {
+    const host = this.#requireHost();
+    if (this.#accountsVersion !== undefined) this.#accountsVersion = records.accountsVersion;
+    this.#polledSchemaVersion = records.schemaVersion;
+    this.#storage.notices?.setAllWritersPublish(this.features.has('change-notices'));
+    if (records.schemaVersion !== host.version() || records.claims.length > 0) this.#beAlert();
+    if (records.schemaVersion !== host.version()) await host.reload();
+    const claimed = new Set<string>();
+    for (const { claimId, tableId, gatewayId, own } of records.claims) {
+      const key = `${claimId}/${tableId}`;
+      claimed.add(key);
+      if (gatewayId !== this.gatewayId && !this.#madeWay.has(key)) this.#makeWay(key, tableId, own);
+    }
+    for (const key of [...this.#madeWay.keys()]) if (!claimed.has(key)) this.#takeBack(key);
+    this.#foreignLocks.follow(
+      [...records.gateways.values()].filter(({ gatewayId }) => gatewayId !== this.gatewayId),
+      host,
+    );
+    if (this.#foreignLocks.size > 0) this.#beAlert();
+  }
+
+  #beAlert(): void {
+    this.#alertUntilMs = this.#env.clock.monotonicMs() + ALERT_MS;
+    this.#glances.wake(GLANCE_MS);
+  }
+
+  #makeWay(key: string, tableId: number, own: string | undefined): void {
+    this.#madeWay.set(key, { tableId, lock: this.#requireHost().metadataLocks.claimExclusive(tableId, own) });
+  }
+
+  #takeBack(key: string): void {
+    const made = this.#madeWay.get(key);
+    this.#madeWay.delete(key);
+    if (made === undefined) return;
+    this.#requireHost().tableChanged(made.tableId);
+    made.lock.release();
+  }
+
+  #acknowledged(): string[] {
+    const waiting = new Set<string>();
+    const all = new Set<string>();
+    for (const [key, { lock }] of this.#madeWay) {
+      const claimId = key.slice(0, key.lastIndexOf('/'));
+      all.add(claimId);
+      if (!lock.isGranted) waiting.add(claimId);
+    }
+    return [...[...all].filter((claimId) => !waiting.has(claimId)), ...this.#foreignLocks.heeded()].sort();
+  }
+
+  #hasNews(): boolean {
+    const told = this.#told;
+    if (told === undefined || told.schemaVersion !== this.#requireHost().version()) return true;
+    if ((told.locks ?? NO_LOCKS) !== this.#locks || told.accountsVersion !== this.#accountsVersion) return true;
+    if (JSON.stringify(told.olderWrites) !== JSON.stringify(this.#requireHost().metadataLocks.olderWrites()))
+      return true;
+    return told.acknowledged.join() !== this.#acknowledged().join();
+  }
+
+  #record(registeredTs: Ts, nowTs: Ts): GatewayRecord {
+    return {
+      gatewayId: this.gatewayId,
+      serverId: this.#serverId,
+      address: this.#address,
+      hasClients: this.#hasClients ? undefined : false,
+      registeredTs,
+      leaseUntil: composeTs(physicalMsOf(nowTs) + SCHEMA_LEASE_MS, 0),
+      schemaVersion: this.#requireHost().version(),
+      accountsVersion: this.#accountsVersion,
+      acknowledged: this.#acknowledged(),
+      featureVersion: NEWEST_FEATURE_VERSION,
+      holdsUpgrade: this.holdsUpgrade ? true : undefined,
+      olderWrites: this.#requireHost().metadataLocks.olderWrites(),
+      locks: this.#locks === NO_LOCKS ? undefined : this.#locks,
+    };
+  }
+
+  /** Renews this gateway's record, or registers again if it was evicted. */
+  async #tell(): Promise<void> {
+    const registration = this.#registration;
+    let record: GatewayRecord | undefined;
+    const toldMs = this.#env.clock.monotonicMs();
+    await this.#transact(async (transaction) => {
+      const stored = await transaction.get(gatewayKey(this.gatewayId));
+      record = undefined;
+      if (stored === undefined || decodeGateway(stored).registeredTs !== registration.registeredTs) return;
+      record = this.#record(registration.registeredTs, transaction.startTs);
+      transaction.put(gatewayKey(this.gatewayId), encodeGateway(record));
+    });
+    if (record === undefined) return this.#register();
+    if (record.locks !== this.#told?.locks) this.#storage.notices?.publish('schema');
+    this.#told = record;
+    this.#isIdle = true;
+    registration.allowedUntil = record.leaseUntil;
+    registration.schemaVersion = record.schemaVersion;
+    registration.runsUntilMs = toldMs + SCHEMA_LEASE_MS;
+  }
+
+  // ---- other gateways ----
+
+  /**
+   * Waits until all other gateways are ready. Polls can fail during region or PD leader changes. The schema change may
+   * have committed already and must not be reported as failed, so only a long outage ends the wait.
+   */
+  async #untilOthers(
+    isReady: (gateway: GatewayRecord, records: SchemaRecords) => boolean,
+    deadlineMs: number,
+    keepWaiting?: () => ValueOrPromise<void>,
+  ): Promise<void> {
+    const { clock, timers } = this.#env;
+    let seenMs = clock.monotonicMs();
+    for (;;) {
+      await keepWaiting?.();
+      try {
+        if (await this.#areOthersReady(isReady)) return;
+        seenMs = clock.monotonicMs();
+      } catch (error) {
+        const isPassing = error instanceof TransactionError && !this.#isClosed;
+        if (!isPassing || clock.monotonicMs() - seenMs > UNSEEN_LIMIT_MS) throw error;
+      }
+      if (clock.monotonicMs() >= deadlineMs) throw sqlErrors.lockWaitTimeout();
+      await pause(timers, WAIT_MS);
+    }
+  }
+
+  /** Evicts gateways with expired leases before it reports that the rest are ready. */
+  async #areOthersReady(isReady: (gateway: GatewayRecord, records: SchemaRecords) => boolean): Promise<boolean> {
+    for (;;) {
+      const { ts, records } = await this.#records();
+      await this.#removeExpired(ts, records);
+      const others = [...records.gateways.values()].filter(({ gatewayId }) => gatewayId !== this.gatewayId);
+      if (!others.every((gateway) => gateway.leaseUntil < ts || isReady(gateway, records))) return false;
+      if (others.every((gateway) => gateway.leaseUntil >= ts)) return true;
+    }
+  }
+
+  async #removeExpired(ts: Ts, { gateways, claims }: SchemaRecords): Promise<void> {
+    const gone = new Set<string>();
+    for (const { gatewayId } of claims) if (!gateways.has(gatewayId)) gone.add(gatewayId);
+    for (const { gatewayId, leaseUntil } of gateways.values()) if (leaseUntil < ts) gone.add(gatewayId);
+    gone.delete(this.gatewayId);
+    for (const gatewayId of gone) await this.#removeGateway(gatewayId, { onlyExpired: true });
+  }
+
+  async #removeGateway(gatewayId: string, { onlyExpired }: { readonly onlyExpired: boolean }): Promise<void> {
+    await this.#transact(async (transaction) => {
+      const key = gatewayKey(gatewayId);
+      const stored = await transaction.get(key);
+      if (onlyExpired && stored !== undefined && decodeGateway(stored).leaseUntil >= transaction.startTs) return;
+      transaction.delete(key);
+      const { claims, questions } = await readSchemaRecords(transaction);
+      for (const claim of claims) if (claim.gatewayId === gatewayId) transaction.delete(claimKey(claim.tableId));
+      await deleteGatewayRpcs(transaction, gatewayId, questions);
+    });
+    this.#storage.notices?.publish('gateways');
+  }
+
+  /** Writes the claims for all tables atomically, once no other change has claimed any of them. */
+  async #claim(
+    tableIds: readonly number[],
+    claimId: string,
+    { deadlineMs, own, checkInterrupted }: ClaimWait,
+  ): Promise<void> {
+    for (;;) {
+      checkInterrupted?.();
+      let isTaken = false;
+      await this.#transact(async (transaction) => {
+        isTaken = false;
+        for (const tableId of tableIds) isTaken ||= (await transaction.get(claimKey(tableId))) !== undefined;
+        if (isTaken) return;
+        for (const tableId of tableIds)
+          transaction.put(claimKey(tableId), encodeClaim({ tableId, claimId, gatewayId: this.gatewayId, own }));
+        transaction.put(claimNewsKey, Buffer.from(claimId));
+      });
+      if (!isTaken) return this.#storage.notices?.publish('schema');
+      if (this.#env.clock.monotonicMs() >= deadlineMs) throw sqlErrors.lockWaitTimeout();
+      await pause(this.#env.timers, WAIT_MS);
+    }
+  }
+
+  async #unclaim(tableIds: readonly number[], claimId: string): Promise<void> {
+    await this.#transact(async (transaction) => {
+      const { claims } = await readSchemaRecords(transaction);
+      for (const claim of claims)
+        if (claim.claimId === claimId && tableIds.includes(claim.tableId)) transaction.delete(claimKey(claim.tableId));
+      transaction.put(claimNewsKey, Buffer.from(`${claimId} ended`));
+    });
+    this.#storage.notices?.publish('schema');
+  }
+
+  // ---- helpers ----
+
+  async #records(): Promise<{ readonly ts: Ts; readonly records: SchemaRecords }> {
+    const ts = await this.#storage.currentTs();
+    const reader = this.#storage.snapshot(ts);
+    const records = await readSchemaRecords(reader);
+    await this.features.follow(reader, records.gateways.values());
+    return { ts, records };
+  }
+
+  #transact(edit: (transaction: Transaction) => unknown): Promise<unknown> {
+    return inTransaction(this.#storage, edit);
+  }
+
+  #requireHost(): SchemaSyncHost {
+    if (this.#host === undefined) throw new Error('the schema is not loaded yet');
+    return this.#host;
+  }
+}

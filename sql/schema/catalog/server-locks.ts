@@ -1,0 +1,156 @@
+/**
+ * Server-wide locks. FLUSH TABLES WITH READ LOCK blocks commits and DDL, and LOCK INSTANCE FOR BACKUP blocks only DDL.
+ * A lock is granted when the running operations have ended. DDL may take hours, so commits are blocked only after the
+ * last running DDL has finished.
+ *
+ * Without a lock, a commit costs one field read and two counter updates.
+ */
+
+import type { Clock, Timers } from '../../../base/index.ts';
+import { sqlErrors } from '../../../engine/index.ts';
+import type { ExclusiveClaim } from './metadata-locks.ts';
+
+/** How often a waiter checks whether it was killed. */
+const LOOK_MS = 100;
+
+export type ServerLockMode = 'read' | 'backup';
+
+/** Options for a lock wait. */
+export interface LockWaitOptions {
+  readonly timeoutMs: number;
+  /** Aborts the wait by throwing. */
+  checkInterrupted(): void;
+  /** Receives the process list state while waiting, and undefined when the wait ends. */
+  waitsFor(stage: string | undefined): void;
+  /** The name of the session's own lock, which does not block it. */
+  readonly own?: string | undefined;
+}
+
+interface Waiter {
+  readonly isFree: () => boolean;
+  readonly resume: () => void;
+}
+
+const WAITING_FOR: Readonly<Record<ServerLockMode, string>> = {
+  read: 'Waiting for global read lock',
+  backup: 'Waiting for backup lock',
+};
+
+export class ServerLocks {
+  /** True while commits are blocked. */
+  isClosed = false;
+  #commits = 0;
+  #definitions = 0;
+  /** The names of the locks that are granted or requested. */
+  readonly #locks: Readonly<Record<ServerLockMode, Set<string>>> = { read: new Set(), backup: new Set() };
+  readonly #waiters = new Set<Waiter>();
+  readonly #clock: Clock;
+  readonly #timers: Timers;
+
+  constructor({ clock, timers }: { readonly clock: Clock; readonly timers: Timers }) {
+    this.#clock = clock;
+    this.#timers = timers;
+  }
+
+  /**
+   * Returns false if commits are blocked. After true, the caller must call `leaveCommit` whatever the outcome of the
+   * commit.
+   */
+  enterCommit(): boolean {
+    if (this.isClosed) return false;
+    this.#commits++;
+    return true;
+  }
+
+  leaveCommit(): void {
+    this.#commits--;
+  }
+
+  /**
+   * Resolves when commits are allowed, and rejects with 1205 on timeout. `stage` is the process list state while
+   * waiting.
+   */
+  async untilOpen(patience: LockWaitOptions, stage = WAITING_FOR.read): Promise<void> {
+    await this.#untilFree(() => !this.isClosed, patience, stage);
+  }
+
+  /** Runs DDL or an account change. Rejects with 1205 if it cannot start in time. */
+  async define<T>(patience: LockWaitOptions, change: () => Promise<T>): Promise<T> {
+    const { own } = patience;
+    const isInTheWay = (mode: ServerLockMode): boolean => {
+      const locks = this.#locks[mode];
+      return locks.size > (own !== undefined && locks.has(own) ? 1 : 0);
+    };
+    const deadlineMs = this.#clock.monotonicMs() + patience.timeoutMs;
+    for (;;) {
+      const mode = (['read', 'backup'] as const).find(isInTheWay);
+      if (mode === undefined) break;
+      const timeoutMs = Math.max(0, deadlineMs - this.#clock.monotonicMs());
+      await this.#untilFree(() => !isInTheWay(mode), { ...patience, timeoutMs }, WAITING_FOR[mode]);
+    }
+    this.#definitions++;
+    try {
+      return await change();
+    } finally {
+      this.#definitions--;
+      this.#changed();
+    }
+  }
+
+  /** Requests a lock. The lock, or the pending request, lasts until `release`. */
+  claim(mode: ServerLockMode, holder: string): ExclusiveClaim {
+    const locks = this.#locks[mode];
+    locks.add(holder);
+    this.#changed();
+    const isGranted = (): boolean => this.#definitions === 0 && (mode === 'backup' || this.#commits === 0);
+    return {
+      get isGranted() {
+        return isGranted();
+      },
+      release: () => {
+        locks.delete(holder);
+        this.#changed();
+      },
+    };
+  }
+
+  async #untilFree(isFree: () => boolean, patience: LockWaitOptions, stage: string): Promise<void> {
+    if (isFree()) return;
+    const deadlineMs = this.#clock.monotonicMs() + patience.timeoutMs;
+    patience.waitsFor(stage);
+    try {
+      while (!(await this.#freeWithin(isFree, Math.min(LOOK_MS, deadlineMs - this.#clock.monotonicMs())))) {
+        patience.checkInterrupted();
+        if (this.#clock.monotonicMs() >= deadlineMs) throw sqlErrors.lockWaitTimeout();
+      }
+    } finally {
+      patience.waitsFor(undefined);
+    }
+  }
+
+  #freeWithin(isFree: () => boolean, timeoutMs: number): Promise<boolean> {
+    return new Promise((resolve) => {
+      const waiter: Waiter = {
+        isFree,
+        resume: () => {
+          timer.cancel();
+          resolve(true);
+        },
+      };
+      const timer = this.#timers.after(Math.max(0, timeoutMs), () => {
+        this.#waiters.delete(waiter);
+        resolve(isFree());
+      });
+      this.#waiters.add(waiter);
+    });
+  }
+
+  #changed(): void {
+    this.isClosed = this.#locks.read.size > 0 && this.#definitions === 0;
+    for (const waiter of [...this.#waiters]) {
+      if (!waiter.isFree()) continue;
+      this.#waiters.delete(waiter);
+      waiter.resume();
+    }
+  }
+}

@@ -1,0 +1,99 @@
+/**
+ * Chooses the schema for the consistent (non-locking) reads of a transaction that took its snapshot before the latest
+ * schema change. Names resolve in the latest schema, but the data is read at the snapshot, so:
+ * - An index that was not yet public at the snapshot may lack entries there, and is treated as absent (state 'none').
+ * - A table that was created after the snapshot, or whose columns or partitions changed after it, raises error 1412, as
+ *   in InnoDB.
+ * - The exception is a table that the transaction has already read, where MySQL would have blocked the DDL. The
+ *   transaction keeps reading that table with its old definition until it writes to it. From then on it reads it with the
+ *   new definition. If the DDL has replaced the rows, that is impossible, and it fails with a deadlock, as in MySQL.
+ *
+ * Locking reads and writes use the latest data and the latest schema.
+ */
+
+import { type IndexInfo, sqlErrors, storedIds, type TableInfo } from '../../../engine/index.ts';
+import { TransactionError } from '../../../tikv-lite/index.ts';
+import { CatalogSnapshot } from './catalog-snapshot.ts';
+
+/** The state of a transaction that determines its schema. */
+export interface SchemaHistory {
+  /** The newest schema when its snapshot was taken. */
+  readonly pinned: CatalogSnapshot;
+  hasRead(tableId: number): boolean;
+  hasWritten(tableId: number): boolean;
+}
+
+export class TransactionSchema extends CatalogSnapshot {
+  readonly #newest: CatalogSnapshot;
+  readonly #history: SchemaHistory;
+
+  constructor(newest: CatalogSnapshot, history: SchemaHistory) {
+    super(newest.version, newest.since, newest.databases, newest.virtualSchemas);
+    this.#newest = newest;
+    this.#history = history;
+  }
+
+  /** Throws 1412, or TransactionError 'deadlock'. */
+  override table(database: string, name: string): TableInfo | undefined {
+    const { pinned, hasRead } = this.#history;
+    const before = pinned.table(database, name);
+    if (before !== undefined && hasRead(before.id)) return this.#known(before, this.#newest.table(database, name));
+    const table = this.#newest.table(database, name);
+    if (table === undefined || table.view !== undefined) return table;
+    const old = pinned.tableById(table.id);
+    // Rows that were bulk loaded since are invisible to the snapshot, so the old table serves unless the transaction
+    // has written the new one.
+    const isFilledSince = before !== undefined && before.id === table.filledFrom && hasSameColumns(before, table);
+    if (old === undefined && isFilledSince && !this.#history.hasWritten(table.id)) return before;
+    if (old === undefined || !hasSameRows(old, table)) throw sqlErrors.tableDefChanged();
+    return asOf(old, table);
+  }
+
+  /** Resolves a table that the transaction has already read. `named` is the table that has its name now. */
+  #known(before: TableInfo, named: TableInfo | undefined): TableInfo {
+    const now = this.#newest.tableById(before.id);
+    const { hasWritten } = this.#history;
+    if (named !== undefined && named.id !== before.id && hasWritten(named.id)) throw replacedSince(before);
+    if (now !== undefined && hasSameRows(before, now)) return asOf(before, now);
+    if (!hasWritten(before.id)) return before;
+    if (now === undefined || !hasSamePartitions(before, now)) throw replacedSince(before);
+    return asOf(before, now);
+  }
+}
+
+function replacedSince({ name }: TableInfo): TransactionError {
+  return new TransactionError(
+    'deadlock',
+    `DDL replaced the table ${name} between a read and a write of the transaction`,
+  );
+}
+
+function hasSameColumns(old: TableInfo, now: TableInfo): boolean {
+  if (old === now) return true;
+  if (old.columns.length !== now.columns.length) return false;
+  const known = new Set(old.columns.map(({ id }) => id));
+  return now.columns.every(({ id }) => known.has(id));
+}
+
+/**
+ * Returns whether the snapshot's rows are still readable through `now`. They are not if a partition was dropped or
+ * truncated.
+ */
+function hasSameRows(old: TableInfo, now: TableInfo): boolean {
+  return hasSameColumns(old, now) && hasSamePartitions(old, now);
+}
+
+function hasSamePartitions(old: TableInfo, now: TableInfo): boolean {
+  if (old.partitioning === now.partitioning) return true;
+  const kept = new Set(storedIds(now));
+  return storedIds(old).every((id) => kept.has(id));
+}
+
+/** The table as it is now, without the indexes that `old` did not have. */
+function asOf(old: TableInfo, now: TableInfo): TableInfo {
+  if (old === now) return now;
+  const usable = new Set(old.indexes.filter(({ state }) => state === 'public').map(({ id }) => id));
+  if (now.indexes.every(({ id, state }) => usable.has(id) || state !== 'public')) return now;
+  const indexes = now.indexes.map((index): IndexInfo => (usable.has(index.id) ? index : { ...index, state: 'none' }));
+  return { ...now, indexes };
+}

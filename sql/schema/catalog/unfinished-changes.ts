@@ -1,0 +1,153 @@
+/**
+ * Cleans up after a process that crashed during a blocking ALTER TABLE. A crash can leave an index that writers
+ * maintain but that was never backfilled, or a new copy of the table that never replaced the original. A running ALTER
+ * TABLE holds an exclusive lock on the table (`Catalog.withTables`). So once the cleanup has that lock, any such index
+ * or copy must be abandoned.
+ */
+
+import { type KeyRange, PeriodicTask, type TableId, type Timers, type ValueOrPromise } from '../../../base/index.ts';
+import { indexRange, type TableInfo, tableRange } from '../../../engine/index.ts';
+import type { Storage } from '../../../tikv-lite/index.ts';
+import type { SchemaEdit } from './catalog.ts';
+import type { CatalogSnapshot } from './catalog-snapshot.ts';
+import { destroyAtOnce } from './discarded-ranges.ts';
+import { unfinishedCopies, unfinishedCopyKey } from './meta-keys.ts';
+import type { TableWait } from './metadata-locks.ts';
+
+const CHECK_MS = 60_000;
+/** If the table's lock is not available within this time, it is retried in the next round. */
+const WAIT_MS = 1_000;
+const PAGE = 64;
+
+interface CopyJson {
+  /** The id of the shadow table. */
+  readonly id: TableId;
+  /** The id of the source table. */
+  readonly of: number;
+}
+
+interface Home {
+  readonly hiddenTables: { collect(): Promise<void> };
+  readonly storage: Storage;
+  snapshot(): CatalogSnapshot;
+  change<T>(edit: (schema: SchemaEdit) => ValueOrPromise<T>): Promise<T>;
+  withTables<T>(tableIds: readonly number[], wait: TableWait, change: () => Promise<T>): Promise<T>;
+}
+
+/** Registers a shadow table before its first row is written, and returns its id. */
+export function beginCopy(schema: SchemaEdit, of: number): number {
+  const id = schema.reserveId() as TableId;
+  const record: CopyJson = { id, of };
+  schema.transaction.put(unfinishedCopyKey(id), Buffer.from(JSON.stringify(record)));
+  return id;
+}
+
+/** Unregisters shadow tables that were swapped in or deleted. `ids` come from `beginCopy`. */
+export function endCopy(schema: SchemaEdit, ...ids: readonly number[]): void {
+  for (const id of ids) schema.transaction.delete(unfinishedCopyKey(id));
+}
+
+export class UnfinishedChanges {
+  readonly #home: Home;
+  readonly #rounds: PeriodicTask;
+
+  constructor(home: Home, timers: Timers) {
+    this.#home = home;
+    this.#rounds = new PeriodicTask({ timers, intervalMs: CHECK_MS, round: () => this.collect() });
+  }
+
+  start(): void {
+    this.#rounds.startNow();
+  }
+
+  /** Cleans up after all interrupted changes, including imports. */
+  async collect(): Promise<void> {
+    await this.#home.hiddenTables.collect();
+    const tables = [...this.#home.snapshot().databases.values()].flatMap((database) => [...database.tables.values()]);
+    const ids = new Set([
+      ...tables.filter(hasUnfinishedIndex).map(({ id }) => id as number),
+      ...(await this.#copied()),
+    ]);
+    for (const id of ids) {
+      if (this.#rounds.isClosed) return;
+      await this.#home.withTables([id], { timeoutMs: WAIT_MS }, () => this.settle(id));
+    }
+  }
+
+  /** Returns whether the table has leftovers. A running blocking change looks the same. */
+  async hasLeftovers(tableId: number): Promise<boolean> {
+    const table = this.#home.snapshot().tableById(tableId);
+    return (table !== undefined && hasUnfinishedIndex(table)) || (await this.#copied()).includes(tableId);
+  }
+
+  /** Cleans up one table. The caller must hold it exclusively. */
+  async settle(tableId: number): Promise<void> {
+    if (!(await this.hasLeftovers(tableId))) return;
+    const copies = (await this.#copies()).filter((copy) => copy.of === tableId);
+    await this.#home.change((schema) => {
+      for (const { id } of copies) {
+        endCopy(schema, id);
+        schema.discard(tableRange(id));
+      }
+      for (const range of dropUnfinishedIndexes(schema, tableId)) schema.discard(range);
+    });
+  }
+
+  /**
+   * Deletes the shadow tables of a change that has failed. `ids` come from `beginCopy`. If the commit that swaps them in
+   * has begun, it may have succeeded or may still arrive. Deleting their records settles that, because the swap does so too.
+   */
+  async abandonCopies(ids: readonly number[], { mayBeSwapped }: { readonly mayBeSwapped: boolean }): Promise<void> {
+    const rangeOf = (id: number): KeyRange => tableRange(id as TableId);
+    // Where it is safe, the rows go first, because the change may have failed on a full disk.
+    const areDestroyed = !mayBeSwapped && (await destroyAtOnce(this.#home.storage, ids.map(rangeOf)));
+    await this.#home.change(async (schema) => {
+      const records = await schema.transaction.batchGet(ids.map(unfinishedCopyKey));
+      for (const id of ids.filter((each) => records.has(unfinishedCopyKey(each)))) {
+        endCopy(schema, id);
+        if (!areDestroyed) schema.discard(rangeOf(id));
+      }
+    });
+  }
+
+  async #copied(): Promise<readonly number[]> {
+    return (await this.#copies()).map((copy) => copy.of);
+  }
+
+  async #copies(): Promise<readonly CopyJson[]> {
+    const { storage } = this.#home;
+    const scanner = storage.snapshot(await storage.currentTs()).scan(unfinishedCopies, {});
+    const copies: CopyJson[] = [];
+    try {
+      for (;;) {
+        const page = await scanner.next(PAGE);
+        if (page.length === 0) return copies;
+        for (const { value } of page) copies.push(JSON.parse(Buffer.from(value).toString()) as CopyJson);
+      }
+    } finally {
+      scanner.close();
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#rounds.close();
+    await this.#rounds.untilIdle();
+  }
+}
+
+function hasUnfinishedIndex(table: TableInfo): boolean {
+  return table.job === undefined && table.indexes.some(({ state }) => state !== 'public');
+}
+
+function dropUnfinishedIndexes(schema: SchemaEdit, tableId: number): readonly KeyRange[] {
+  for (const { info, tables } of schema.databases().values()) {
+    const table = [...tables.values()].find(({ id }) => id === tableId);
+    if (table === undefined) continue;
+    if (!hasUnfinishedIndex(table)) return [];
+    const dropped = table.indexes.filter(({ state }) => state !== 'public');
+    if (dropped.length === 0) return [];
+    schema.putTable(info, { ...table, indexes: table.indexes.filter(({ state }) => state === 'public') });
+    return dropped.map(({ id }) => indexRange(table.id, id));
+  }
+  return [];
+}

@@ -1,0 +1,230 @@
+/**
+ * Maps rows to partitions. RANGE and LIST compare values in their memcomparable index encoding, so a multi-column bound
+ * is a single string with the right order.
+ */
+
+import { assert, defined, partitionPoint } from '../../../base/index.ts';
+import {
+  type ColumnInfo,
+  compileExpression,
+  type DateTime,
+  type Datum,
+  type Expression,
+  encodeKeyDatum,
+  type FieldType,
+  fieldTypes,
+  type PartitioningInfo,
+  type PartitionPart,
+  type PartitionRule,
+  type SqlError,
+  sqlErrors,
+  type TableInfo,
+  type TimeZone,
+  timestampToUtc,
+} from '../../../engine/index.ts';
+import { PLAIN_EVALUATION } from '../../statement/sessionless-evaluation.ts';
+import { compileKeyHash } from './key-hash.ts';
+import { bindPartitionExpression } from './partition-expression.ts';
+import { MAXVALUE, valuesOf } from './partition-value.ts';
+
+type Row = readonly Datum[];
+
+/** One level of partitioning: it chooses a partition, or a subpartition within one. */
+export interface Chooser {
+  readonly rule: PartitionRule;
+  /** The offsets of the partition columns, in definition order. */
+  readonly offsets: readonly number[];
+  /** The partition function, which references columns by offset. Undefined for KEY and COLUMNS partitioning. */
+  readonly expression: Expression | undefined;
+  /** Types of the parts of a key. */
+  readonly types: readonly FieldType[];
+  /** For RANGE, the upper bounds in ascending order. Otherwise empty. */
+  readonly bounds: readonly string[];
+  /** For LIST, the partition of each encoded value. */
+  readonly listed: ReadonlyMap<string, number>;
+  /** Returns the position of the row's partition, or -1 if there is none. TIMESTAMP values must be in UTC. */
+  choose(row: Row): number;
+}
+
+/** Sorts above every encoded value, because no type flag is this large. */
+const ABOVE_ALL = '\xff';
+
+export class PartitionFunction {
+  readonly partitioning: PartitioningInfo;
+  readonly partitions: Chooser;
+  readonly subpartitions: Chooser | undefined;
+  readonly #perPartition: number;
+  /** The offsets of the partition columns that are TIMESTAMPs. */
+  readonly #stamps: readonly number[];
+
+  constructor(table: TableInfo, partitioning: PartitioningInfo) {
+    this.partitioning = partitioning;
+    this.partitions = makeChooser(table, partitioning, partitioning.partitions);
+    const { subpartitions: rule, partitions } = partitioning;
+    this.#perPartition = Math.max(1, partitions[0]?.subpartitions.length ?? 0);
+    this.subpartitions = rule && makeChooser(table, rule, partitions[0]?.subpartitions ?? []);
+    this.#stamps = this.offsets.filter((offset) => table.columns[offset]?.type.name === 'timestamp');
+  }
+
+  /** The offsets of all partition and subpartition columns. */
+  get offsets(): readonly number[] {
+    return [...new Set([...this.partitions.offsets, ...(this.subpartitions?.offsets ?? [])])];
+  }
+
+  /**
+   * Returns the row's position in the table's `partitionLeaves`, or -1 if no partition accepts it. `row[i]` is table
+   * column i.
+   */
+  leafOf(row: Row, zone: TimeZone): number {
+    const values = this.#inUtc(row, zone);
+    const partition = this.partitions.choose(values);
+    if (partition < 0 || this.subpartitions === undefined) return partition;
+    return partition * this.#perPartition + this.subpartitions.choose(values);
+  }
+
+  /** Returns error 1526 for a row that no partition accepts. */
+  refusal(row: Row, zone: TimeZone): SqlError {
+    const { expression } = this.partitions;
+    if (expression === undefined) return sqlErrors.noPartitionForGivenValue('from column_list');
+    const value = compileExpression(expression).evaluateRow(this.#inUtc(row, zone), PLAIN_EVALUATION);
+    return sqlErrors.noPartitionForGivenValue(value === null ? 'NULL' : String(value));
+  }
+
+  #inUtc(row: Row, zone: TimeZone): Row {
+    if (this.#stamps.length === 0) return row;
+    const values = row.slice();
+    for (const offset of this.#stamps) {
+      const value = values[offset] ?? null;
+      if (value !== null) values[offset] = timestampToUtc(value as DateTime, zone);
+    }
+    return values;
+  }
+}
+
+const functions = new WeakMap<TableInfo['columns'], PartitionFunction>();
+
+/** Compiled once per schema version. */
+export function partitionFunction(table: TableInfo): PartitionFunction {
+  const { partitioning } = table;
+  assert(partitioning !== undefined, `table ${table.name} is not partitioned`);
+  let found = functions.get(table.columns);
+  if (found?.partitioning !== partitioning) {
+    found = new PartitionFunction(table, partitioning);
+    functions.set(table.columns, found);
+  }
+  return found;
+}
+
+/* ------------------------------------------------------------------ choosing */
+
+type Part = PartitionPart & { readonly values?: readonly string[] };
+
+function makeChooser(table: TableInfo, rule: PartitionRule, parts: readonly Part[]): Chooser {
+  const expression =
+    rule.expression === undefined ? undefined : bindPartitionExpression(rule.expression, table.columns);
+  const offsets = expression === undefined ? ruleColumns(table, rule) : columnsIn(expression);
+  const types =
+    expression === undefined
+      ? offsets.map((offset) => (table.columns[offset] as ColumnInfo).type)
+      : [fieldTypes.bigint({ unsigned: expression.type.unsigned })];
+  const own = { rule, offsets, expression, types, bounds: [], listed: new Map<string, number>() };
+  const count = parts.length;
+  if (rule.method === 'hash') {
+    const value = valueFunction(defined(expression, 'HASH partitioning has no expression'));
+    return { ...own, choose: (row) => byHash(value(row), count, rule.linear) };
+  }
+  if (rule.method === 'key') {
+    const hash = compileKeyHash(table, offsets, rule.algorithm);
+    return { ...own, choose: (row) => byHash(hash(row), count, rule.linear) };
+  }
+  const keyOf = keyFunction(own);
+  if (rule.method === 'list') {
+    const listed = new Map(
+      parts.flatMap(({ values = [] }, at) => values.map((text) => [keyOfValues(text, types), at] as const)),
+    );
+    return { ...own, listed, choose: (row) => listed.get(keyOf(row)) ?? -1 };
+  }
+  const bounds = parts.map(({ values = [] }) => boundKey(values, types));
+  return { ...own, bounds, choose: (row) => rangeOf(bounds, keyOf(row)) };
+}
+
+/** Returns the position of the range that contains the key, or -1 if it is above the last one. */
+export function rangeOf(bounds: readonly string[], key: string): number {
+  const at = partitionPoint(0, bounds.length, (index) => bounds[index]! <= key);
+  return at === bounds.length ? -1 : at;
+}
+
+function ruleColumns(table: TableInfo, { columns }: PartitionRule): readonly number[] {
+  if (columns.length === 0) {
+    const primary = table.indexes.find((index) => index.primary) ?? table.indexes.find((index) => index.unique);
+    return (primary?.columns ?? []).map(({ columnOffset }) => columnOffset);
+  }
+  return columns.map((name) => {
+    const wanted = name.toLowerCase();
+    const found = table.columns.find((column) => column.name.toLowerCase() === wanted);
+    return defined(found, `partition column ${name} is missing from table ${table.name}`).offset;
+  });
+}
+
+function columnsIn(expression: Expression): readonly number[] {
+  const found = new Set<number>();
+  const visit = (node: Expression): void => {
+    if (node.kind === 'column') found.add(node.index);
+    else if (node.kind === 'call') for (const arg of node.args) visit(arg);
+  };
+  visit(expression);
+  return [...found];
+}
+
+export function valueFunction(expression: Expression): (row: Row) => number | bigint | null {
+  const { evaluateRow } = compileExpression(expression);
+  return (row) => evaluateRow(row, PLAIN_EVALUATION) as number | bigint | null;
+}
+
+function keyFunction({
+  expression,
+  offsets,
+  types,
+}: Pick<Chooser, 'expression' | 'offsets' | 'types'>): (row: Row) => string {
+  if (expression !== undefined) {
+    const value = valueFunction(expression);
+    const type = types[0] as FieldType;
+    return (row) => encodeKeyDatum(value(row), type);
+  }
+  return (row) => {
+    let key = '';
+    for (let i = 0; i < offsets.length; i++) {
+      key += encodeKeyDatum(row[offsets[i] as number] ?? null, types[i] as FieldType);
+    }
+    return key;
+  };
+}
+
+function keyOfValues(text: string, types: readonly FieldType[]): string {
+  return valuesOf(text, types)
+    .map((value, i) => encodeKeyDatum(value, types[i] as FieldType))
+    .join('');
+}
+
+/** Encodes the values of VALUES LESS THAN. */
+export function boundKey(values: readonly string[], types: readonly FieldType[]): string {
+  return values.map((text, i) => (text === MAXVALUE ? ABOVE_ALL : keyOfValues(text, [types[i] as FieldType]))).join('');
+}
+
+const NULL_HASH = -(2n ** 63n);
+
+/** Computes MySQL's HASH partition number. Values are treated as signed, and NULL as the smallest value. */
+export function byHash(value: number | bigint | null, count: number, linear: boolean): number {
+  if (linear) return byLinearHash(value ?? NULL_HASH, count);
+  if (typeof value === 'number') return Math.abs(value % count);
+  const rest = BigInt.asIntN(64, value ?? NULL_HASH) % BigInt(count);
+  return Number(rest < 0n ? -rest : rest);
+}
+
+function byLinearHash(value: number | bigint, count: number): number {
+  let mask = 1;
+  while (mask < count) mask *= 2;
+  const low = Number(BigInt.asUintN(32, BigInt(value)));
+  const part = (low & (mask - 1)) >>> 0;
+  return part < count ? part : (low & (mask / 2 - 1)) >>> 0;
+}

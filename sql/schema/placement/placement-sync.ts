@@ -1,0 +1,161 @@
+/**
+ * Keeps PD's placement rules in sync with policies and tables. A schema change is rejected before it commits if PD
+ * cannot satisfy its rules, and the statement returns after the rules have been updated. A periodic full reconciliation
+ * repairs updates that were missed because a process or PD went down. PD is also told about dropped tables and partitions,
+ * so that it merges their regions soon.
+ */
+
+import { type Env, PeriodicTask, reportIfBug, type TableId } from '../../../base/index.ts';
+import { identityOf, sqlErrors, storedIds, type TableInfo } from '../../../engine/index.ts';
+import { type PdAdmin, PdError, type RuleGroupJson } from '../../../pd/index.ts';
+import type { Catalog, PlacementHook, SchemaEdit } from '../catalog/catalog.ts';
+import { newestPolicies, type Policies, policyNamed, readPolicies } from '../catalog/policy-store.ts';
+import { groupIdOf, groupOf, hexRangeOf, policiesOf, TABLE_GROUPS } from './placed-table.ts';
+
+const LOOK_MS = 300_000;
+/** Concurrent DDL may force retries. Beyond this many, the periodic reconciliation takes over. */
+const MAX_TRIES = 8;
+/** The number of dropped tables and partitions in one request. */
+const MAX_REPORTED_RANGES = 4096;
+
+interface RuleChanges {
+  readonly groups: readonly RuleGroupJson[];
+  /** The ids of the rule groups to delete. */
+  readonly dropped: readonly string[];
+}
+
+export class PlacementSync implements PlacementHook {
+  readonly #catalog: Catalog;
+  /** Undefined with a single store, where policies are stored but have no effect. */
+  readonly #driver: PdAdmin | undefined;
+  readonly #rounds: PeriodicTask;
+
+  constructor(env: Pick<Env, 'timers'>, catalog: Catalog, driver: PdAdmin | undefined) {
+    this.#catalog = catalog;
+    this.#driver = driver;
+    catalog.placement = this;
+    this.#rounds = new PeriodicTask({ timers: env.timers, intervalMs: LOOK_MS, round: () => this.#lookAtAll() });
+    // Reconcile at startup, because the data may come from a single-store server or a backup.
+    if (driver !== undefined) this.#rounds.startNow();
+  }
+
+  /** Whether there is a PD that places replicas. */
+  get isEffective(): boolean {
+    return this.#driver !== undefined;
+  }
+
+  /**
+   * Validates a schema change before it commits. Throws 8239 for an unknown policy and 8236 for rules that PD rejects.
+   * The returned function must be called after the commit.
+   */
+  async follow(schema: SchemaEdit): Promise<(() => Promise<void>) | undefined> {
+    const { tables } = schema.touched;
+    const before = [...tables.values()].flatMap((touched) => touched.before ?? []);
+    const ids = new Set(tables.keys());
+    const after = [...schema.databases().values()].flatMap((database) =>
+      [...database.tables.values()].filter(({ id }) => ids.has(id)),
+    );
+    const kept = new Set(after.flatMap(storedIds));
+    const dropped = before.flatMap(storedIds).filter((id) => !kept.has(id));
+    const updateRules = await this.#followRules(schema, before, after);
+    return async () => {
+      this.#reportDropped(dropped);
+      await updateRules?.();
+    };
+  }
+
+  /** If this fails, the regions are merged after the usual interval. */
+  #reportDropped(ids: readonly TableId[]): void {
+    for (let at = 0; at < ids.length; at += MAX_REPORTED_RANGES) {
+      const ranges = ids.slice(at, at + MAX_REPORTED_RANGES).map(hexRangeOf);
+      this.#driver?.ask({ kind: 'ranges-dropped', ranges }).catch(reportIfBug);
+    }
+  }
+
+  async #followRules(
+    schema: SchemaEdit,
+    before: readonly TableInfo[],
+    after: readonly TableInfo[],
+  ): Promise<(() => Promise<void>) | undefined> {
+    const placed = [...before, ...after].filter((table) => policiesOf(table).length > 0);
+    if (placed.length === 0) return undefined;
+    const policies = await readPolicies(schema.transaction);
+    const former = new Set(before.flatMap(policiesOf));
+    for (const name of after.flatMap(policiesOf)) if (!former.has(name)) policyNamed(policies, name);
+    return await this.followPolicies(new Set(placed.map(identityOf)), after, policies);
+  }
+
+  async followPolicies(
+    identities: ReadonlySet<number>,
+    tables: readonly TableInfo[],
+    policies: Policies,
+  ): Promise<(() => Promise<void>) | undefined> {
+    const groups = tables.flatMap((table) => groupOf(table, policies) ?? []);
+    if (this.#driver === undefined) return undefined;
+    try {
+      if (groups.length > 0) await this.#driver.ask({ kind: 'change-rules', groups, isTrial: true });
+    } catch (error) {
+      if (!(error instanceof PdError)) throw error;
+      throw error.kind === 'unavailable' ? sqlErrors.pdServerTimeout() : sqlErrors.placementPolicyCheck(error.message);
+    }
+    return () => this.#settle(identities);
+  }
+
+  /** Updates the rules until they match the latest schema, because another gateway may be changing the same tables. */
+  async #settle(identities: ReadonlySet<number>): Promise<void> {
+    try {
+      for (let tries = 0; tries < MAX_TRIES; tries++) {
+        const snapshot = await this.#catalog.reload();
+        const policies = await newestPolicies(this.#catalog.storage);
+        const tables = this.#tables().filter((table) => identities.has(identityOf(table)));
+        const groups = tables.flatMap((table) => groupOf(table, policies) ?? []);
+        const there = new Set(groups.map(({ group_id }) => group_id));
+        const dropped = [...identities].map((identity) => `${TABLE_GROUPS}${identity}`).filter((id) => !there.has(id));
+        await this.#change({ groups, dropped });
+        if ((await this.#catalog.reload()).version === snapshot.version) return;
+      }
+    } catch (error) {
+      if (!(error instanceof PdError)) throw error;
+      // The schema change has committed. The next reconciliation updates PD.
+    }
+  }
+
+  #tables(): readonly TableInfo[] {
+    return [...this.#catalog.snapshot().databases.values()].flatMap(({ tables }) => [...tables.values()]);
+  }
+
+  async #change({ groups, dropped }: RuleChanges): Promise<void> {
+    if (groups.length + dropped.length === 0) return;
+    const gone = dropped.map((groupId) => ({ groupId }));
+    await this.#driver?.ask({ kind: 'change-rules', groups, dropped: gone });
+  }
+
+  async #lookAtAll(): Promise<void> {
+    const driver = this.#driver;
+    if (driver === undefined) return;
+    const { version } = await this.#catalog.reload();
+    const policies = await newestPolicies(this.#catalog.storage);
+    const known = await driver.ask({ kind: 'rules', prefix: TABLE_GROUPS });
+    if (policies.size === 0 && known.length === 0) return;
+    const placed = this.#tables().filter((table) => policiesOf(table).length > 0);
+    const wanted = placed.flatMap((table) => groupOf(table, policies) ?? []);
+    const texts = new Set(known.map((group) => JSON.stringify(group)));
+    const groups = wanted.filter((group) => !texts.has(JSON.stringify(group)));
+    const ids = new Set(placed.map(groupIdOf));
+    const dropped = known.map(({ group_id }) => group_id).filter((id) => !ids.has(id));
+    // The schema changed meanwhile, so this result is stale.
+    if ((await this.#catalog.reload()).version !== version) return;
+    await this.#change({ groups: [], dropped });
+    // Groups are sent separately, so that one that PD now rejects does not block the others.
+    for (const group of groups) await this.#change({ groups: [group], dropped: [] }).catch(ignoreRefusal);
+  }
+
+  async close(): Promise<void> {
+    this.#rounds.close();
+    await this.#rounds.untilIdle();
+  }
+}
+
+function ignoreRefusal(error: unknown): void {
+  if (!(error instanceof PdError) || error.kind !== 'invalid-value') throw error;
+}

@@ -1,0 +1,217 @@
+/**
+ * Access control for one session: its account, its active roles, and the privilege checks of its statements.
+ *
+ * Grant changes take effect when they do in MySQL. Those for tables, columns, roles and other databases apply from the
+ * next statement, those for the current database from the next USE, and static global ones from the next connection
+ * or SET ROLE. Dynamic privileges apply from the next statement.
+ *
+ * Successful checks are cached until the grants, roles or current database change, so checking a cached plan is one
+ * lookup.
+ */
+
+import { sqlErrors } from '../../../engine/index.ts';
+import type { Need, RoutineName } from '../../statement/required-privileges.ts';
+import type { StatementAccess } from '../../statement/statement-access.ts';
+import { type Account, type AccountStore, accountName } from './account-store.ts';
+import { checkPrivilege, type Holder, holdsOnRoutine } from './check-privilege.ts';
+import { globalPrivileges, type Privileges } from './granted.ts';
+import { COLUMN_PRIVILEGES, GRANT_OPTION, isStaticPrivilege } from './privilege-names.ts';
+import { EVERYTHING_ON_TABLE, Rights } from './rights.ts';
+import { grantedRoles, type RoleSettings, roleListText, rolesAtLogin, withInherited } from './roles.ts';
+import { isInformationSchema, isReadableByAll, isVisibleToAll } from './system-tables.ts';
+
+interface CurrentDatabase {
+  readonly name: string;
+  readonly privileges: Privileges;
+}
+
+/** The privileges of a session, and the operations other than GRANT that change them. */
+export interface SessionAccess extends StatementAccess {
+  /** Checks that the session may USE the database. Throws 1044. */
+  checkDatabase(database: string): void;
+  /** Called on USE. It captures the privileges on the database, which then apply until the next USE. */
+  enter(database: string): void;
+  /**
+   * Implements SET ROLE. Roles are given as user@host, and undefined means DEFAULT. Throws 3530 for a role that is not
+   * granted.
+   */
+  activate(roles: readonly string[] | undefined): void;
+  roleText(): string;
+}
+
+export class AccountAccess implements SessionAccess, Holder {
+  readonly account: string;
+  readonly user: string;
+  readonly host: string;
+  readonly clientHost: string;
+  readonly #store: AccountStore;
+  readonly #settings: RoleSettings;
+  /** The global privileges. The static ones are as of login or the last SET ROLE. */
+  #global: Privileges;
+  /** The activated roles, as user@host. Each applies only while it is still granted. */
+  #roles: readonly string[];
+  #current: CurrentDatabase | undefined;
+  #rights: Rights | undefined;
+  #generation: number;
+  #passed = new WeakSet<readonly Need[]>();
+
+  /** `clientHost` is the client's host as shown in error messages. */
+  constructor(store: AccountStore, account: Account, clientHost: string, settings: RoleSettings) {
+    this.#store = store;
+    this.#settings = settings;
+    this.#generation = store.generation;
+    this.#global = globalPrivileges([account]);
+    this.#roles = rolesAtLogin(account, settings);
+    this.account = accountName(account.user, account.host);
+    this.user = account.user;
+    this.host = account.host;
+    this.clientHost = clientHost;
+  }
+
+  check(needs: readonly Need[]): void {
+    if (this.#generation !== this.#store.generation) this.#forget();
+    if (this.#passed.has(needs)) return;
+    for (const need of needs) checkPrivilege(need, this, this.#store);
+    this.#passed.add(needs);
+  }
+
+  // ---- roles and databases --------------------------------------------------------------------------------------------
+
+  activeRoles(): readonly string[] {
+    if (this.#roles.length === 0) return this.#roles;
+    const granted = this.grantedRoles();
+    return this.#roles.filter((role) => granted.includes(role) && this.#store.named(role) !== undefined);
+  }
+
+  grantedRoles(): readonly string[] {
+    return grantedRoles(this.#store.get(this.user, this.host), this.#settings);
+  }
+
+  /** CURRENT_ROLE(). */
+  roleText(): string {
+    return roleListText(this.activeRoles());
+  }
+
+  activate(roles: readonly string[] | undefined): void {
+    const account = this.#store.get(this.user, this.host);
+    const granted = this.grantedRoles();
+    const missing = roles?.find((role) => !granted.includes(role));
+    if (missing !== undefined) throw sqlErrors.roleNotGranted(roleListText([missing]), roleListText([this.account]));
+    this.#roles = roles ?? account?.defaultRoles.filter((role) => granted.includes(role)) ?? [];
+    if (account !== undefined) this.#global = globalPrivileges([account]);
+    this.#forget();
+    if (this.#current !== undefined) this.enter(this.#current.name);
+  }
+
+  checkDatabase(database: string): void {
+    if (this.#generation !== this.#store.generation) this.#forget();
+    checkPrivilege({ kind: 'presence', database }, this, this.#store);
+  }
+
+  enter(database: string): void {
+    this.#forget();
+    this.#current = { name: database, privileges: this.rights.onDatabase(database) };
+  }
+
+  #refreshDynamicPrivileges(): void {
+    const account = this.#store.get(this.user, this.host);
+    if (account === undefined) return;
+    const isStatic = (name: string): boolean => name === GRANT_OPTION || isStaticPrivilege(name);
+    const dynamic = [...globalPrivileges([account])].filter((name) => !isStatic(name));
+    this.#global = new Set([...[...this.#global].filter(isStatic), ...dynamic]);
+  }
+
+  #forget(): void {
+    if (this.#generation !== this.#store.generation) this.#refreshDynamicPrivileges();
+    this.#generation = this.#store.generation;
+    this.#rights = undefined;
+    this.#passed = new WeakSet();
+  }
+
+  // ---- Holder ---------------------------------------------------------------------------------------------------------
+
+  get rights(): Rights {
+    if (this.#rights === undefined) {
+      const roles = withInherited(this.#store, this.activeRoles());
+      const account = this.#store.get(this.user, this.host);
+      const own = roles.length === 0 ? this.#store.fitting(this.user, this.clientHost, account) : account && [account];
+      this.#rights = new Rights({ own: own ?? [], roles, global: this.#global });
+    }
+    return this.#rights;
+  }
+
+  inDatabase(database: string): Privileges {
+    return this.#current?.name === database ? this.#current.privileges : this.rights.onDatabase(database);
+  }
+
+  // ---- StatementAccess ------------------------------------------------------------------------------------------------
+
+  #newest(): Rights {
+    if (this.#generation !== this.#store.generation) this.#forget();
+    return this.rights;
+  }
+
+  holdsGlobally(...anyOf: readonly string[]): boolean {
+    const { global } = this.#newest();
+    return anyOf.some((name) => global.has(name));
+  }
+
+  holdsInDatabase(database: string, privilege: string): boolean {
+    return this.#newest().global.has(privilege) || this.inDatabase(database).has(privilege);
+  }
+
+  holdsOnRoutine(routine: RoutineName, privilege: string): boolean {
+    this.#newest();
+    return holdsOnRoutine(this, routine, privilege);
+  }
+
+  seesDatabase(database: string): boolean {
+    if (isVisibleToAll(database)) return true;
+    const rights = this.#newest();
+    return (
+      rights.global.has('SHOW DATABASES') ||
+      rights.holdsOnDatabases() ||
+      this.inDatabase(database).size > 0 ||
+      rights.holdsSomethingIn(database)
+    );
+  }
+
+  seesTable(database: string, table: string): boolean {
+    return (
+      isInformationSchema(database) ||
+      isReadableByAll(database, table) ||
+      this.#newest().holdsSomethingOn({ database, table, inDatabase: this.inDatabase(database) })
+    );
+  }
+
+  tablePrivileges(database: string, table: string): Privileges {
+    return this.#newest().onWholeTable({ database, table, inDatabase: this.inDatabase(database) });
+  }
+
+  columnPrivileges(database: string, table: string, column: string): readonly string[] {
+    if (isInformationSchema(database) || isReadableByAll(database, table)) return ['SELECT'];
+    return this.#newest().columnPrivileges(column, { database, table, inDatabase: this.inDatabase(database) });
+  }
+}
+
+/** The account name that internal sessions report. */
+export const INTERNAL_ACCOUNT = 'root@localhost';
+
+/** The access of internal sessions, which may do and see everything. */
+export const fullAccess: SessionAccess = {
+  account: undefined,
+  checkDatabase: () => undefined,
+  enter: () => undefined,
+  activate: () => undefined,
+  activeRoles: () => [],
+  grantedRoles: () => [],
+  roleText: () => 'NONE',
+  check: () => undefined,
+  holdsGlobally: () => true,
+  holdsInDatabase: () => true,
+  holdsOnRoutine: () => true,
+  seesDatabase: () => true,
+  seesTable: () => true,
+  tablePrivileges: () => EVERYTHING_ON_TABLE,
+  columnPrivileges: () => COLUMN_PRIVILEGES,
+};

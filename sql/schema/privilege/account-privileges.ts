@@ -1,0 +1,197 @@
+/** The privileges required by statements that manage accounts, roles and grants. */
+
+import type {
+  AccountName,
+  GrantPrivileges,
+  Privilege,
+  PrivilegeLevel,
+  RevokePrivileges,
+  RoleStatement,
+  Statement,
+  UserSpecification,
+} from '../../../parser/index.ts';
+import { type AccountNeed, type GuardedTable, type Need, NO_NEEDS } from '../../statement/required-privileges.ts';
+import { allPrivilegesAt, levelOf } from './grants.ts';
+import { ALL, GRANT_OPTION, isDynamicPrivilege, isStaticPrivilege } from './privilege-names.ts';
+
+type AccountKind =
+  | 'alter-user'
+  | 'create-role'
+  | 'create-user'
+  | 'drop-role'
+  | 'drop-user'
+  | 'grant'
+  | 'grant-proxy'
+  | 'grant-roles'
+  | 'rename-user'
+  | 'revoke'
+  | 'revoke-proxy'
+  | 'revoke-roles'
+  | 'set-default-role'
+  | 'set-password'
+  | 'set-role';
+
+type NeedsOf<K extends AccountKind> = (
+  statement: Extract<Statement, { readonly kind: K }>,
+  database: string | null,
+) => readonly Need[];
+
+function keyOf(name: AccountName): string | undefined {
+  return name.kind === 'current-user' ? undefined : `${name.user}@${name.host.toLowerCase()}`;
+}
+
+const CREATE_USER = ['CREATE USER'];
+
+/**
+ * Returns the privileges required to change these accounts. With `mayBeOwn`, changing one's own account requires none.
+ */
+function changing(
+  names: readonly AccountName[],
+  orOnSystem: 'UPDATE' | 'DELETE',
+  mayBeOwn = false,
+): readonly AccountNeed[] {
+  return names.map((name) => ({ kind: 'account', account: keyOf(name), anyOf: CREATE_USER, orOnSystem, mayBeOwn }));
+}
+
+function dropRoleNeeds({ roles }: RoleStatement): readonly AccountNeed[] {
+  const anyOf = ['CREATE USER', 'DROP ROLE'];
+  return roles.map((role) => ({
+    kind: 'account',
+    account: keyOf(role),
+    anyOf,
+    mayBeOwn: false,
+    ifUnlocked: 'CREATE USER',
+  }));
+}
+
+/** Only system users change the password, privileges or roles of a system user. */
+function systemUserNeeds(names: readonly AccountName[]): readonly Need[] {
+  return names.flatMap((name): readonly Need[] => {
+    const account = keyOf(name);
+    return account === undefined ? NO_NEEDS : [{ kind: 'system-user', account }];
+  });
+}
+
+function roleNeeds(roles: readonly AccountName[], accounts: readonly AccountName[]): readonly Need[] {
+  return [{ kind: 'role-admin', roles: roles.map(keyOf) }, ...systemUserNeeds(accounts)];
+}
+
+const PROXY: readonly Need[] = [{ kind: 'proxy' }];
+
+/** Without a privilege, an account may change its password and its default roles. Any option is for administrators. */
+function isSelfService({ users, options, defaultRoles }: Extract<Statement, { kind: 'alter-user' }>): boolean {
+  const isUnset = (option: unknown): boolean => option === undefined || (Array.isArray(option) && option.length === 0);
+  const changesPassword = ({ plugin, password, randomPassword, discardOld }: UserSpecification): boolean =>
+    plugin === undefined && (password !== undefined || randomPassword || discardOld);
+  return Object.values(options).every(isUnset) && (defaultRoles !== undefined || users.every(changesPassword));
+}
+
+/** Dual passwords require a privilege even for one's own account. */
+function secondPasswordNeeds(
+  users: readonly { readonly retainCurrent: boolean; readonly discardOld?: boolean }[],
+): readonly Need[] {
+  const hasSecond = users.some(({ retainCurrent, discardOld }) => retainCurrent || discardOld === true);
+  return hasSecond
+    ? [{ kind: 'global', anyOf: ['CREATE USER', 'APPLICATION_PASSWORD_ADMIN'], orOnSystem: 'UPDATE' }]
+    : [];
+}
+
+function accountsOf(users: readonly UserSpecification[]): readonly AccountName[] {
+  return users.map(({ account }) => account);
+}
+
+export const accountStatementPrivileges: { readonly [K in AccountKind]: NeedsOf<K> } = {
+  'create-user': ({ defaultRoles }) => {
+    const creating: Need = { kind: 'global', anyOf: CREATE_USER, orOnSystem: 'INSERT' };
+    return defaultRoles.length === 0 ? [creating] : [creating, { kind: 'role-admin', roles: defaultRoles.map(keyOf) }];
+  },
+  'alter-user': (statement) => [
+    ...changing(accountsOf(statement.users), 'UPDATE', isSelfService(statement)),
+    ...secondPasswordNeeds(statement.users),
+  ],
+  'drop-user': ({ accounts }) => changing(accounts, 'DELETE'),
+  'rename-user': ({ renames }) =>
+    changing(
+      renames.map(({ from }) => from),
+      'UPDATE',
+    ),
+  'create-role': () => [{ kind: 'global', anyOf: ['CREATE USER', 'CREATE ROLE'] }],
+  'drop-role': dropRoleNeeds,
+  'set-password': (statement) => {
+    const key = statement.account && keyOf(statement.account);
+    const second = secondPasswordNeeds([statement]);
+    if (key === undefined) return second;
+    return [
+      { kind: 'self', account: key, otherwise: { kind: 'database', database: 'mysql', privileges: ['UPDATE'] } },
+      { kind: 'system-user', account: key },
+      ...second,
+    ];
+  },
+  'set-role': () => NO_NEEDS,
+  'set-default-role': ({ accounts }) => changing(accounts, 'UPDATE', true),
+  grant: (statement, database) => [...grantNeeds(statement, database), ...systemUserNeeds(accountsOf(statement.to))],
+  revoke: (statement, database) => {
+    if (statement.on === undefined) return changing(statement.from, 'UPDATE');
+    return [...grantNeeds({ ...statement, on: statement.on }, database), ...systemUserNeeds(statement.from)];
+  },
+  'grant-roles': ({ roles, to }) => roleNeeds(roles, to),
+  'revoke-roles': ({ roles, from }) => roleNeeds(roles, from),
+  'grant-proxy': () => PROXY,
+  'revoke-proxy': () => PROXY,
+};
+
+type Granting = Pick<GrantPrivileges | RevokePrivileges, 'privileges'> & {
+  readonly on: PrivilegeLevel;
+};
+
+/** GRANT and REVOKE require holding each privilege WITH GRANT OPTION. */
+function grantNeeds({ privileges, on }: Granting, database: string | null): readonly Need[] {
+  const level = levelOf(on, database);
+  const { schema } = level;
+  const names = new Set<string>([GRANT_OPTION]);
+  for (const { name } of privileges) {
+    if (name === ALL || name === 'ALL') for (const each of allPrivilegesAt(level)) names.add(each);
+    else if (isStaticPrivilege(name) || isDynamicPrivilege(name)) names.add(name);
+  }
+  if (schema === '*') {
+    const dynamic = [...names].filter(isDynamicPrivilege);
+    const isStatic = dynamic.length === 0 || names.size > dynamic.length + 1;
+    const fixed = [...names].filter((name) => !isDynamicPrivilege(name));
+    return [
+      ...(isStatic ? [{ kind: 'everywhere', privileges: fixed } as const] : []),
+      ...(dynamic.length > 0
+        ? [
+            {
+              kind: 'everywhere',
+              privileges: dynamic,
+              isDynamic: true,
+            } as const,
+          ]
+        : []),
+    ];
+  }
+  if (on.object === 'function' || on.object === 'procedure') {
+    const routine = { type: on.object, database: schema, name: on.name };
+    return [...names].reverse().map((privilege) => ({ kind: 'routine', ...routine, privilege }));
+  }
+  if (on.name === '*') return [{ kind: 'database', database: schema, privileges: [...names], isPattern: true }];
+  return tableGrantNeeds({ database: schema, table: on.name }, [...names], privileges);
+}
+
+/** Requires each privilege on some part of the table first, and then on exactly the table or columns being granted. */
+function tableGrantNeeds(
+  place: GuardedTable,
+  names: readonly string[],
+  privileges: readonly Privilege[],
+): readonly Need[] {
+  const onColumns = privileges.filter(({ columns }) => columns.length > 0);
+  const whole = names.filter((name) => !onColumns.some((privilege) => privilege.name === name));
+  return [
+    { kind: 'table', ...place, privileges: names },
+    { kind: 'table', ...place, privileges: whole, isOnWhole: true },
+    ...onColumns.map(({ name, columns }): Need => {
+      const wanted = new Set(columns.map((column) => column.name));
+      return { kind: 'columns', ...place, privilege: name, columns: wanted, isWildcard: false };
+    }),
+  ];
+}

@@ -1,0 +1,329 @@
+/**
+ * Stores accounts with their credentials and grants, as one JSON record per account under `mshoal:account:USER@HOST`.
+ * All accounts are cached in memory. A version record signals other gateways to reload.
+ */
+
+import { type Key, keyOf, keyToBytes, prefixRange, type ValueOrPromise } from '../../../base/index.ts';
+import type { Storage } from '../../../tikv-lite/index.ts';
+import { accountsVersionKey } from '../catalog/meta-keys.ts';
+import type { TransactionWriter } from '../catalog/metadata-transaction.ts';
+import { changeKeys } from '../catalog/metadata-transaction.ts';
+import { hostMatches, hostRank } from './host-pattern.ts';
+
+/** What an account stores for authentication, as mysql.user shows it. */
+export interface AccountCredentials {
+  readonly user: string;
+  readonly hostPattern: string;
+  readonly plugin: 'caching_sha2_password' | 'mysql_native_password' | 'sha256_password';
+  readonly authenticationString: Uint8Array;
+  readonly locked: boolean;
+  readonly requireTls: boolean;
+  /** The authentication string of the retained secondary password, if any. */
+  readonly secondAuthenticationString?: Uint8Array | undefined;
+  readonly certificate?: RequiredCertificate | undefined;
+  /** Changes whenever the account's privileges on *.* do. Open sessions do not pick those up. */
+  readonly globalGrants?: string;
+  /** The password has expired. Clients that cannot handle expired passwords are refused. */
+  readonly isExpired?: boolean;
+  /** Called with the result of every password attempt. Throws SqlError 3955 if the account is blocked. */
+  tried?(isRight: boolean): void;
+}
+
+/**
+ * The required attributes of a client certificate. If none is set, any certificate signed by the server's CA is
+ * accepted.
+ */
+export interface RequiredCertificate {
+  readonly subject?: string;
+  readonly issuer?: string;
+  readonly cipher?: string;
+}
+
+export const LIMIT_NAMES = [
+  'max_queries_per_hour',
+  'max_updates_per_hour',
+  'max_connections_per_hour',
+  'max_user_connections',
+] as const;
+
+/** An account's password policy. Absent fields default to the server's variables. */
+export interface PasswordPolicy {
+  /** 0 means that the password never expires. */
+  readonly lifetimeDays?: number | undefined;
+  readonly history?: number | undefined;
+  readonly reuseDays?: number | undefined;
+  readonly requiresCurrent?: boolean | undefined;
+  readonly failedAttempts?: number;
+  readonly lockDays?: number;
+}
+
+export interface FormerPassword {
+  readonly authentication: string;
+  readonly sinceMs: number;
+}
+
+export interface Account {
+  readonly user: string;
+  readonly host: string;
+  readonly plugin: AccountCredentials['plugin'];
+  /** The authentication string, one character per byte. */
+  readonly authentication: string;
+  readonly locked: boolean;
+  readonly requireTls: boolean;
+  readonly expired: boolean;
+  /** A role: created by CREATE ROLE, cannot log in. */
+  readonly isRole: boolean;
+  readonly comment: string | undefined;
+  readonly grants: readonly Grant[];
+  readonly roles: readonly RoleGrant[];
+  readonly defaultRoles: readonly string[];
+  /** The resource group of the account's statements. If absent, the default group applies. */
+  readonly resourceGroup?: string | undefined;
+  /** The ATTRIBUTE value, as the text of a JSON object. `comment` overrides its member of that name. */
+  readonly attribute?: string | undefined;
+  /** Applies only if `requireTls` is set. */
+  readonly certificate?: RequiredCertificate | undefined;
+  /** 0 means no limit. */
+  readonly limits?: { readonly [Name in (typeof LIMIT_NAMES)[number]]?: number };
+  readonly policy?: PasswordPolicy;
+  /** If absent, the time is unknown and the password does not age. */
+  readonly passwordChangedMs?: number;
+  readonly secondAuthentication?: string | undefined;
+  /** The password history that the policy requires, newest first. The first entry is the current password. */
+  readonly formerPasswords?: readonly FormerPassword[] | undefined;
+  /** Changes whenever all gateways must reset their counts of failed logins for the account. */
+  readonly unlocking?: number;
+}
+
+export interface Grant {
+  /** '*' for all. */
+  readonly schema: string;
+  readonly object: string;
+  /** In upper case. 'ALL PRIVILEGES' is stored unexpanded. */
+  readonly privileges: readonly string[];
+  /** Privileges on single columns. */
+  readonly columns: Readonly<Record<string, readonly string[]>>;
+  readonly grantOption: boolean;
+  /** The dynamic privileges that have the grant option. If absent, `grantOption` applies to all of them. */
+  readonly grantable?: readonly string[] | undefined;
+}
+
+export interface RoleGrant {
+  /** user@host of the role. */
+  readonly role: string;
+  readonly adminOption: boolean;
+}
+
+const PREFIX = 'mshoal:account:';
+const MAX_ACCOUNTS = 1_000_000;
+
+export function accountName(user: string, host: string): string {
+  return `${user}@${host}`;
+}
+
+export function splitAccountName(name: string): readonly [user: string, host: string] {
+  const at = name.lastIndexOf('@');
+  return [name.slice(0, at), name.slice(at + 1)];
+}
+
+function keyFor(name: string): Key {
+  return keyOf(`${PREFIX}${name}`);
+}
+
+const EVERYTHING: Grant = {
+  schema: '*',
+  object: '*',
+  privileges: ['ALL PRIVILEGES'],
+  columns: {},
+  grantOption: true,
+};
+
+/** Returns an account without a password or privileges. */
+export function newAccount(user: string, host: string): Account {
+  return {
+    user,
+    host,
+    plugin: 'caching_sha2_password',
+    authentication: '',
+    locked: false,
+    requireTls: false,
+    expired: false,
+    isRole: false,
+    comment: undefined,
+    grants: [],
+    roles: [],
+    defaultRoles: [],
+  };
+}
+
+/** The account of a new server: root, from this machine only, without a password. */
+const ROOT: Account = { ...newAccount('root', 'localhost'), grants: [EVERYTHING] };
+
+/** The lease under which a gateway of a cluster knows that its accounts are current. */
+export interface AccountsLease {
+  /** Returns a version that includes every completed change, or undefined if only a store can tell. */
+  leasedAccountsVersion(): string | undefined;
+  /** Resolves when every gateway knows of the changes that are committed, or has lost its lease. */
+  accountsPublished(): Promise<void>;
+}
+
+export class AccountStore {
+  #lease: AccountsLease | undefined;
+  readonly #storage: Storage;
+  #accounts = new Map<string, Account>();
+  /** Most specific host first, as MySQL sorts its user table. */
+  #byUser = new Map<string, readonly Account[]>();
+  #version = '';
+  #generation = 0;
+
+  private constructor(storage: Storage) {
+    this.#storage = storage;
+  }
+
+  /** Loads the accounts, and creates root in a new store. */
+  static async open(storage: Storage, lease?: AccountsLease): Promise<AccountStore> {
+    const store = new AccountStore(storage);
+    await store.reload();
+    if (store.#accounts.size === 0) await store.change([[accountName('root', 'localhost'), ROOT]]);
+    store.#lease = lease;
+    return store;
+  }
+
+  /** Reloads all accounts, as for FLUSH PRIVILEGES. */
+  async reload(): Promise<void> {
+    const reader = this.#storage.snapshot(await this.#storage.currentTs());
+    const version = await reader.get(accountsVersionKey);
+    const accounts = new Map<string, Account>();
+    const scanner = reader.scan(prefixRange(keyOf(PREFIX)), {});
+    for (;;) {
+      const page = await scanner.next(1000);
+      if (page.length === 0) break;
+      for (const { key, value } of page) {
+        const name = keyToBytes(key).toString('utf8').slice(PREFIX.length);
+        accounts.set(name, JSON.parse(Buffer.from(value).toString('utf8')) as Account);
+      }
+      if (accounts.size > MAX_ACCOUNTS) break;
+    }
+    scanner.close();
+    this.#version = version === undefined ? '' : Buffer.from(version).toString('latin1');
+    this.#index(accounts);
+  }
+
+  #index(accounts: Map<string, Account>): void {
+    const byUser = new Map<string, Account[]>();
+    for (const account of accounts.values()) {
+      const list = byUser.get(account.user) ?? [];
+      list.push(account);
+      byUser.set(account.user, list);
+    }
+    for (const list of byUser.values()) list.sort((left, right) => hostRank(left.host) - hostRank(right.host));
+    this.#accounts = accounts;
+    this.#byUser = byUser;
+    this.#generation++;
+  }
+
+  /** Increases with every change that this process has seen that may affect privileges. */
+  get generation(): number {
+    return this.#generation;
+  }
+
+  /** Invalidates cached privileges after a change outside the accounts, such as to mandatory_roles. */
+  rightsChanged(): void {
+    this.#generation++;
+  }
+
+  all(): readonly Account[] {
+    return [...this.#accounts.values()].sort((left, right) =>
+      left.host < right.host ? -1 : left.host > right.host ? 1 : left.user < right.user ? -1 : 1,
+    );
+  }
+
+  get(user: string, host: string): Account | undefined {
+    return this.#accounts.get(accountName(user, host));
+  }
+
+  /** The account `user@host`. */
+  named(name: string): Account | undefined {
+    return this.#accounts.get(name);
+  }
+
+  /**
+   * Returns the accounts whose database and table grants apply to a client, as in MySQL: the one it logged in as, then
+   * those with the same or an empty user name that match its host.
+   */
+  fitting(user: string, host: string, account: Account | undefined): readonly Account[] {
+    const names = user === '' ? [''] : [user, ''];
+    const others = names.flatMap((name) => this.#byUser.get(name) ?? []).filter((each) => hostMatches(each.host, host));
+    return account === undefined ? others : [account, ...others.filter((each) => each !== account)];
+  }
+
+  /** The account that a client logs in as: most specific host first, the anonymous account last. */
+  async match(user: string, host: string): Promise<Account | undefined> {
+    await this.refresh();
+    return this.matchLoaded(user, host);
+  }
+
+  /** Like `match`, but among the accounts as they were last loaded. */
+  matchLoaded(user: string, host: string): Account | undefined {
+    const matching = (name: string): Account | undefined =>
+      this.#byUser.get(name)?.find((account) => !account.isRole && hostMatches(account.host, host));
+    return matching(user) ?? (user === '' ? undefined : matching(''));
+  }
+
+  /** Whether the loaded accounts are known, without a request, to include every completed change. */
+  get areCurrent(): boolean {
+    return this.#lease?.leasedAccountsVersion() === this.#version;
+  }
+
+  /** Reads the accounts again if another server changed them. */
+  async refresh(): Promise<void> {
+    const version: ValueOrPromise<Uint8Array | undefined> = this.#storage.getLatest(accountsVersionKey);
+    const bytes = await version;
+    const text = bytes === undefined ? '' : Buffer.from(bytes).toString('latin1');
+    if (text !== this.#version) await this.reload();
+  }
+
+  /**
+   * Writes accounts, keyed by `user@host`, in one transaction. Undefined deletes one. `tell` is as in `changeKeys`.
+   * Throws TransactionError.
+   */
+  async change(
+    changes: readonly (readonly [name: string, account: Account | undefined])[],
+    tell?: TransactionWriter,
+  ): Promise<void> {
+    const version = String(await this.#storage.currentTs());
+    const records = changes.map(([name, account]) => ({
+      key: keyFor(name),
+      value: account === undefined ? undefined : Buffer.from(JSON.stringify(account), 'utf8'),
+    }));
+    await changeKeys(
+      this.#storage,
+      [...records, { key: accountsVersionKey, value: Buffer.from(version, 'latin1') }],
+      tell,
+    );
+    this.#storage.notices?.publish('settings');
+    const accounts = new Map(this.#accounts);
+    for (const [name, account] of changes) {
+      if (account === undefined) accounts.delete(name);
+      else accounts.set(name, account);
+    }
+    this.#version = version;
+    this.#index(accounts);
+    await this.#lease?.accountsPublished();
+  }
+}
+
+export function credentialsOf(account: Account): AccountCredentials {
+  return {
+    user: account.user,
+    hostPattern: account.host,
+    plugin: account.plugin,
+    authenticationString: Buffer.from(account.authentication, 'latin1'),
+    locked: account.locked || account.isRole,
+    requireTls: account.requireTls,
+    secondAuthenticationString:
+      account.secondAuthentication === undefined ? undefined : Buffer.from(account.secondAuthentication, 'latin1'),
+    certificate: account.certificate,
+    globalGrants: JSON.stringify(account.grants.filter(({ schema }) => schema === '*')),
+  };
+}

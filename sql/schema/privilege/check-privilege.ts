@@ -1,0 +1,323 @@
+/** Checks one required privilege against an account's grants, and throws MySQL's error if it is missing. */
+
+import { assertNever } from '../../../base/index.ts';
+import { SqlError, sqlErrors } from '../../../engine/index.ts';
+import type {
+  AccountNeed,
+  ColumnNeed,
+  DatabaseNeed,
+  DefinerNeed,
+  EverywhereNeed,
+  GlobalNeed,
+  Need,
+  PresenceNeed,
+  RoleAdminNeed,
+  RoutineName,
+  RoutineNeed,
+  TableNeed,
+  ViewNeed,
+} from '../../statement/required-privileges.ts';
+import { type Account, type AccountStore, accountName } from './account-store.ts';
+import { globalPrivileges, type Privileges } from './granted.ts';
+import { routineObject } from './grants.ts';
+import {
+  commandText,
+  DEFINER_PRIVILEGES,
+  GRANT_OPTION,
+  isDynamicPrivilege,
+  MYSQL_84_PRIVILEGES,
+  withGrantOption,
+} from './privilege-names.ts';
+import { Rights } from './rights.ts';
+import { isSystemRole, withInherited } from './roles.ts';
+import { isInformationSchema, isReadableByAll, needsProcess } from './system-tables.ts';
+
+/** The identity whose privileges are checked: a session, or the definer of a view. */
+export interface Holder {
+  readonly rights: Rights;
+  /** The account. */
+  readonly user: string;
+  readonly host: string;
+  /** The client's host, which errors about tables show. */
+  readonly clientHost: string;
+  /** Returns the database-level privileges currently in effect. */
+  inDatabase(database: string): Privileges;
+}
+
+export function checkPrivilege(need: Need, holder: Holder, store: AccountStore): void {
+  switch (need.kind) {
+    case 'global':
+      checkGlobal(need, holder);
+      break;
+    case 'everywhere':
+      checkEverywhere(need, holder, store);
+      break;
+    case 'database':
+      checkDatabase(need, holder);
+      break;
+    case 'presence':
+      checkPresence(need, holder);
+      break;
+    case 'table':
+      checkTable(need, holder);
+      break;
+    case 'columns':
+      checkColumns(need, holder);
+      break;
+    case 'routine':
+      checkRoutine(need, holder);
+      break;
+    case 'view':
+      checkView(need, holder, store);
+      break;
+    default:
+      checkAboutAccounts(need, holder, store);
+  }
+}
+
+function checkAboutAccounts(
+  need: Exclude<
+    Need,
+    { readonly kind: 'global' | 'everywhere' | 'database' | 'presence' | 'table' | 'columns' | 'routine' | 'view' }
+  >,
+  holder: Holder,
+  store: AccountStore,
+): void {
+  switch (need.kind) {
+    case 'self':
+      if (need.account !== accountName(holder.user, holder.host)) checkPrivilege(need.otherwise, holder, store);
+      break;
+    case 'account':
+      checkAccount(need, holder, store);
+      break;
+    case 'system-user':
+      checkSystemUser(need.account, holder, store);
+      break;
+    case 'definer':
+      checkDefiner(need, holder, store);
+      break;
+    case 'role-admin':
+      checkRoleAdmin(need, holder, store);
+      break;
+    case 'proxy':
+      if (!holder.rights.global.has('SUPER') || !holder.rights.global.has(GRANT_OPTION)) {
+        throw sqlErrors.accessDeniedNoPassword(holder.user, holder.host);
+      }
+      break;
+    default:
+      assertNever(need);
+  }
+}
+
+/* ------------------------------------------------------------------ levels */
+
+/** Formats alternative privileges as MySQL does: with "or" for dynamic privileges, and otherwise as a list. */
+function alternatives(names: readonly string[]): string {
+  const last = names.at(-1) ?? '';
+  if (names.length < 2 || !isDynamicPrivilege(last)) return names.join(', ');
+  return `${names.slice(0, -1).join(', ')} or ${last}`;
+}
+
+const SYSTEM_DATABASE = 'mysql';
+
+function checkGlobal({ anyOf, isAllOf, orOnSystem, named, isForXa }: GlobalNeed, holder: Holder): void {
+  const { global } = holder.rights;
+  const holds = (name: string): boolean => global.has(name);
+  if (isAllOf === true) {
+    if (!anyOf.every(holds)) throw sqlErrors.severalAccessDenied(anyOf.join(' and '));
+  } else if (!anyOf.some(holds)) {
+    if (orOnSystem !== undefined && (holds(orOnSystem) || holder.inDatabase(SYSTEM_DATABASE).has(orOnSystem))) return;
+    if (isForXa === true) throw sqlErrors.xaerRmerr();
+    throw sqlErrors.specificAccessDenied(named ?? alternatives(anyOf));
+  }
+}
+
+function checkEverywhere({ privileges, isDynamic }: EverywhereNeed, holder: Holder, store: AccountStore): void {
+  const { global } = holder.rights;
+  if (privileges.every((name) => (isDynamic === true ? mayGrant(global, name) : global.has(name)))) return;
+  throw isDynamic === true ? sqlErrors.specificAccessDenied(GRANT_OPTION) : accessDenied(holder, store);
+}
+
+function mayGrant(global: Privileges, dynamic: string): boolean {
+  const holds = (name: string): boolean =>
+    global.has(name) && global.has(isDynamicPrivilege(name) ? withGrantOption(name) : GRANT_OPTION);
+  if (dynamic === 'SET_USER_ID' && DEFINER_PRIVILEGES.every(holds)) return true;
+  return holds(dynamic) || holds(MYSQL_84_PRIVILEGES.get(dynamic) ?? dynamic);
+}
+
+/** As at login, the message says whether a password was used. */
+function accessDenied({ user, host, clientHost }: Holder, store: AccountStore): SqlError {
+  return sqlErrors.accessDenied(user, clientHost, (store.get(user, host)?.authentication ?? '') !== '');
+}
+
+function checkDatabase({ database, privileges, isPattern }: DatabaseNeed, holder: Holder): void {
+  const inDatabase = isPattern === true ? holder.rights.onPattern(database) : holder.inDatabase(database);
+  const holds = (name: string): boolean => inDatabase.has(name) || holder.rights.global.has(name);
+  if (isInformationSchema(database) || !privileges.every(holds)) {
+    throw sqlErrors.dbAccessDenied(holder.user, holder.host, database);
+  }
+}
+
+function checkPresence({ database }: PresenceNeed, holder: Holder): void {
+  if (isInformationSchema(database) || holder.rights.holdsOnDatabases()) return;
+  if (holder.rights.holdsSomethingIn(database)) return;
+  throw sqlErrors.dbAccessDenied(holder.user, holder.host, database);
+}
+
+function checkTable(need: TableNeed, holder: Holder): void {
+  const { database, table, privileges, anyOfFor } = need;
+  const { rights, user, clientHost } = holder;
+  const onlyReads = privileges.length === 1 && privileges[0] === 'SELECT';
+  if (isInformationSchema(database)) {
+    if (anyOfFor === undefined && !onlyReads) throw sqlErrors.dbAccessDenied(user, holder.host, database);
+    if (onlyReads && needsProcess(table) && !rights.global.has('PROCESS')) {
+      throw sqlErrors.specificAccessDenied('PROCESS');
+    }
+    return;
+  }
+  if (onlyReads && isReadableByAll(database, table)) return;
+  const where = { database, table, inDatabase: holder.inDatabase(database) };
+  const missing = rights.missingOnTable(privileges, where, need.isOnWhole !== true);
+  if (need.orAnythingOnTable === true && rights.onTable(database, table) !== undefined) return;
+  if (missing.length === 0 || (anyOfFor !== undefined && missing.length < privileges.length)) return;
+  const { orInDatabase, orGlobally } = need;
+  if (orGlobally !== undefined && rights.global.has(orGlobally)) return;
+  if (orInDatabase !== undefined && (rights.global.has(orInDatabase) || where.inDatabase.has(orInDatabase))) return;
+  if (need.hidesTable === true) throw sqlErrors.specificAccessDenied(commandText(missing));
+  const shown = need.isNamedInFull === true ? `${database}.${table}` : table;
+  throw sqlErrors.tableAccessDenied(anyOfFor ?? commandText(missing), user, clientHost, shown);
+}
+
+function checkColumns({ database, table, privilege, columns, isWildcard }: ColumnNeed, holder: Holder): void {
+  if (isInformationSchema(database) || (privilege === 'SELECT' && isReadableByAll(database, table))) return;
+  const where = { database, table, inDatabase: holder.inDatabase(database) };
+  if (holder.rights.missingOnTable([privilege], where, false).length === 0) return;
+  const granted = holder.rights.onTable(database, table)?.columns.get(privilege);
+  let isSomeGranted = false;
+  for (const column of columns) {
+    if (granted?.has(column.toLowerCase()) === true) {
+      isSomeGranted = true;
+      continue;
+    }
+    const { user, clientHost } = holder;
+    throw isWildcard && isSomeGranted
+      ? sqlErrors.tableAccessDenied(privilege, user, clientHost, table)
+      : sqlErrors.columnAccessDenied(privilege, user, clientHost, column, table);
+  }
+}
+
+export function holdsOnRoutine(holder: Holder, { type, database, name }: RoutineName, privilege: string): boolean {
+  if (holder.rights.global.has(privilege) || holder.inDatabase(database).has(privilege)) return true;
+  return holder.rights.onTable(database, routineObject(type, name))?.privileges.has(privilege) === true;
+}
+
+function checkRoutine(need: RoutineNeed, holder: Holder): void {
+  const { database, name, privilege, exempt } = need;
+  if (holdsOnRoutine(holder, need, privilege) || exempt === accountName(holder.user, holder.host)) return;
+  throw sqlErrors.procAccessDenied(
+    commandText([privilege]).toLowerCase(),
+    holder.user,
+    holder.host,
+    `${database}.${name}`,
+  );
+}
+
+/* ------------------------------------------------------------------ accounts */
+
+/** An account with SYSTEM_USER is changed only by others that have it. */
+function checkSystemUser(account: string | undefined, { rights }: Holder, store: AccountStore): void {
+  const target = account === undefined ? undefined : store.named(account);
+  if (target === undefined || rights.global.has('SYSTEM_USER')) return;
+  if (globalPrivileges([target]).has('SYSTEM_USER')) throw sqlErrors.specificAccessDenied('SYSTEM_USER');
+}
+
+function checkAccount(
+  { account, anyOf, orOnSystem, mayBeOwn, ifUnlocked }: AccountNeed,
+  holder: Holder,
+  store: AccountStore,
+): void {
+  const isOwn = account === undefined || account === accountName(holder.user, holder.host);
+  if (isOwn && mayBeOwn) return;
+  checkGlobal({ kind: 'global', anyOf, orOnSystem }, holder);
+  if (ifUnlocked !== undefined && (account === undefined || store.named(account)?.locked === false)) {
+    checkGlobal({ kind: 'global', anyOf: [ifUnlocked] }, holder);
+  }
+  if (!isOwn) checkSystemUser(account, holder, store);
+}
+
+function checkDefiner({ account }: DefinerNeed, holder: Holder, store: AccountStore): void {
+  if (account === accountName(holder.user, holder.host)) return;
+  checkGlobal(
+    { kind: 'global', anyOf: ['SUPER', 'SET_USER_ID', 'SET_ANY_DEFINER'], named: 'SUPER or SET_USER_ID' },
+    holder,
+  );
+  if (store.named(account) === undefined && !holder.rights.global.has('SET_USER_ID'))
+    checkGlobal({ kind: 'global', anyOf: ['SUPER', 'ALLOW_NONEXISTENT_DEFINER'] }, holder);
+  checkSystemUser(account, holder, store);
+}
+
+function checkRoleAdmin({ roles }: RoleAdminNeed, holder: Holder, store: AccountStore): void {
+  const { global } = holder.rights;
+  const own = store.get(holder.user, holder.host)?.roles ?? [];
+  const administers = (role: string | undefined): boolean =>
+    own.some((granted) => granted.role === role && granted.adminOption);
+  if (!global.has('ROLE_ADMIN') && !global.has('SUPER') && !roles.every(administers)) {
+    throw sqlErrors.specificAccessDenied('WITH ADMIN, ROLE_ADMIN, SUPER');
+  }
+  if (!global.has('SYSTEM_USER') && roles.some((role) => role !== undefined && isSystemRole(store, role))) {
+    throw sqlErrors.specificAccessDenied('SYSTEM_USER');
+  }
+}
+
+/* ------------------------------------------------------------------ views */
+
+/**
+ * Checks a view's query against its definer or the invoker. A failure is reported as an invalid view, so that it
+ * reveals nothing about the query.
+ */
+function checkView(need: ViewNeed, holder: Holder, store: AccountStore): void {
+  const { database, view, definer, needs } = need;
+  const inner = definer === undefined ? holder : definerOf(definer, holder, store);
+  try {
+    for (const need of needs) checkPrivilege(need, inner, store);
+  } catch (error) {
+    throw error instanceof SqlError && error.errno !== NO_SUCH_DEFINER ? sqlErrors.viewInvalid(database, view) : error;
+  }
+  if (need.isExplained === true) checkExplained(need, holder, store);
+}
+
+function checkExplained({ database, view, needs }: ViewNeed, holder: Holder, store: AccountStore): void {
+  try {
+    checkTable({ kind: 'table', database, table: view, privileges: ['SHOW VIEW'] }, holder);
+    for (const need of needs) checkPrivilege(need, holder, store);
+  } catch (error) {
+    throw error instanceof SqlError ? sqlErrors.viewNoExplain() : error;
+  }
+}
+
+const NO_SUCH_DEFINER = 1449;
+
+function definerOf(definer: string, invoker: Holder, store: AccountStore): Holder {
+  const account = store.named(definer);
+  if (account === undefined) {
+    const { global } = invoker.rights;
+    if (!global.has('SUPER') && !global.has('SET_USER_ID')) {
+      throw accessDenied(invoker, store);
+    }
+    const at = definer.lastIndexOf('@');
+    throw sqlErrors.noSuchDefiner(definer.slice(0, at), definer.slice(at + 1));
+  }
+  return holderFor(account, store);
+}
+
+/** Returns the account's privileges with the roles that a login would activate. */
+function holderFor(account: Account, store: AccountStore): Holder {
+  const granted = account.roles.map(({ role }) => role);
+  const roles = withInherited(
+    store,
+    account.defaultRoles.filter((role) => granted.includes(role)),
+  );
+  const rights = new Rights({ own: [account], roles });
+  const { user, host } = account;
+  return { rights, user, host, clientHost: host, inDatabase: (database) => rights.onDatabase(database) };
+}

@@ -1,0 +1,180 @@
+/** The privileges required by DDL statements. */
+
+import type {
+  AccountName,
+  AlterProgram,
+  AlterTable,
+  AlterTableAction,
+  ColumnDefinition,
+  CreateProgram,
+  DefinitionStatement,
+  TableConstraint,
+  TableName,
+} from '../../../parser/index.ts';
+import { flashbackTarget } from '../../../parser/index.ts';
+import { type Need, NO_NEEDS } from '../../statement/required-privileges.ts';
+import {
+  databaseAt,
+  eachTable,
+  eachVisibleTable,
+  readPrivileges,
+  tableAt,
+  tablesRead,
+  unlessTemporary,
+  wholeTables,
+} from './read-tables.ts';
+
+type DefinitionKind = DefinitionStatement['kind'];
+type NeedsOf<K extends DefinitionKind> = (
+  statement: Extract<DefinitionStatement, { readonly kind: K }>,
+  database: string | null,
+) => readonly Need[];
+
+function onDatabase(database: string, ...privileges: readonly string[]): readonly Need[] {
+  return [{ kind: 'database', database, privileges }];
+}
+
+function definerPrivileges(definer: AccountName | undefined): readonly Need[] {
+  return definer?.kind === 'account' ? [{ kind: 'definer', account: `${definer.user}@${definer.host}` }] : NO_NEEDS;
+}
+
+/** Foreign keys need REFERENCES on their parents. `database` is the child table's, where unqualified parents are looked up. */
+function references(
+  columns: readonly ColumnDefinition[],
+  constraints: readonly TableConstraint[],
+  database: string,
+): readonly Need[] {
+  const inColumns = columns.flatMap(({ options }) => options.filter((option) => option.kind === 'references'));
+  const keys = [...inColumns, ...constraints.filter((constraint) => constraint.kind === 'foreign-key')];
+  return eachTable(
+    keys.map((key) => key.references.table),
+    database,
+    'REFERENCES',
+  ).map((need) => ({ ...need, isNamedInFull: true }));
+}
+
+/** Returns the privileges for a rename. `source` holds those required on the old name. */
+function moving(source: readonly Need[], to: TableName, database: string | null): readonly Need[] {
+  return [...source, ...eachTable([to], database, 'INSERT', 'CREATE')];
+}
+
+const EXCHANGING = ['INSERT', 'CREATE', 'DROP', 'ALTER'];
+
+/** Actions that need more than ALTER on the table. */
+function actionNeeds(table: TableName, action: AlterTableAction, database: string | null): readonly Need[] {
+  switch (action.kind) {
+    case 'rename-table':
+      return moving(eachVisibleTable([table], database, 'DROP', 'ALTER'), action.to, database);
+    case 'drop-partition':
+      return eachVisibleTable([table], database, 'DROP', 'ALTER');
+    case 'truncate-partition':
+      return eachVisibleTable([table], database, 'DROP');
+    case 'exchange-partition':
+      return [
+        ...eachVisibleTable([table], database, ...EXCHANGING),
+        ...eachTable([action.table], database, ...EXCHANGING),
+      ];
+    default:
+      return NO_NEEDS;
+  }
+}
+
+/** If the statement also renames the table, a parent may be resolved in either database, so both are checked. */
+function addedReferences({ table, actions }: AlterTable, database: string | null): readonly Need[] {
+  const names = [table, ...actions.flatMap((action) => (action.kind === 'rename-table' ? [action.to] : []))];
+  const homes = new Set(names.map(({ schema }) => databaseAt(schema, database)));
+  const columns = actions.flatMap((action) =>
+    action.kind === 'add-column' || action.kind === 'modify-column' || action.kind === 'change-column'
+      ? [action.column]
+      : [],
+  );
+  const constraints = actions.flatMap((action) => (action.kind === 'add-constraint' ? [action.constraint] : []));
+  return [...homes].flatMap((home) => references(columns, constraints, home));
+}
+
+function onEvent({ schema }: TableName, database: string | null): readonly Need[] {
+  return onDatabase(databaseAt(schema, database), 'EVENT');
+}
+
+/** The table of a trigger is looked up in the trigger's database, not in the current one. */
+function createProgramNeeds({ name, definition, definer }: CreateProgram, database: string | null): readonly Need[] {
+  const home = databaseAt(name.schema, database);
+  const own =
+    definition.kind === 'trigger'
+      ? eachTable([definition.table], home, 'TRIGGER')
+      : onDatabase(home, definition.kind === 'event' ? 'EVENT' : 'CREATE ROUTINE');
+  return [...own, ...definerPrivileges(definer)];
+}
+
+/** The privileges for an existing routine depend on the catalog. See `catalogNeeds`. */
+function alterProgramNeeds({ name, changes, definer }: AlterProgram, database: string | null): readonly Need[] {
+  if (!('kind' in changes)) return NO_NEEDS;
+  const names = changes.renameTo === undefined ? [name] : [name, changes.renameTo];
+  return [...definerPrivileges(definer), ...names.flatMap((each) => onEvent(each, database))];
+}
+
+export const ddlPrivileges: { readonly [K in DefinitionKind]: NeedsOf<K> } = {
+  'create-database': ({ name }) => onDatabase(name.name, 'CREATE'),
+  'alter-database': ({ name }, database) => onDatabase(databaseAt(name, database), 'ALTER'),
+  'drop-database': ({ name }) => onDatabase(name.name, 'DROP'),
+  'create-table': ({ temporary, table, columns, constraints, as }, database) => {
+    const own = temporary
+      ? onDatabase(tableAt(table, database).database, 'CREATE TEMPORARY TABLES')
+      : eachTable([table], database, ...(as === undefined ? ['CREATE'] : ['INSERT', 'CREATE']));
+    const parents = references(columns, constraints, tableAt(table, database).database);
+    return [...own, ...parents, ...readPrivileges(as, database)];
+  },
+  'create-table-like': ({ temporary, table, like }, database) => {
+    const own = temporary
+      ? onDatabase(tableAt(table, database).database, 'CREATE TEMPORARY TABLES')
+      : eachTable([table], database, 'CREATE');
+    return [...own, ...eachVisibleTable([like], database, 'SELECT')];
+  },
+  'alter-table': (statement, database) => {
+    const { table, actions } = statement;
+    const more = [
+      ...actions.flatMap((action) => actionNeeds(table, action, database)),
+      ...addedReferences(statement, database),
+    ];
+    const isOnlyTruncation = actions.length > 0 && actions.every(({ kind }) => kind === 'truncate-partition');
+    return isOnlyTruncation ? more : [...moreThanAlter(more, table, database), ...more];
+  },
+  'drop-table': ({ temporary, tables }, database) =>
+    temporary ? NO_NEEDS : eachVisibleTable(tables, database, 'DROP'),
+  'rename-table': ({ renames }, database) =>
+    renames.flatMap(({ from, to }) => moving(eachTable([from], database, 'DROP', 'ALTER'), to, database)),
+  'truncate-table': ({ table }, database) => eachVisibleTable([table], database, 'DROP'),
+  /** FLASHBACK reveals all rows under the new name. It checks the privileges for views and programs when it finds them. */
+  'flashback-table': (statement, database) => [
+    ...wholeTables([statement.table], database, 'SELECT', 'DROP'),
+    ...wholeTables([flashbackTarget(statement)], database, 'INSERT', 'CREATE'),
+  ],
+  'flashback-database': ({ name, to = name }) => [
+    ...onDatabase(name.name, 'SELECT', 'DROP'),
+    ...onDatabase(to.name, 'INSERT', 'CREATE'),
+  ],
+  'create-index': ({ table }, database) => eachVisibleTable([table], database, 'INDEX'),
+  'drop-index': ({ table }, database) => eachVisibleTable([table], database, 'INDEX'),
+  'create-view': ({ mode, view, definer, query }, database) => {
+    const looks = { kind: 'table', privileges: ['SELECT', 'INSERT', 'UPDATE', 'DELETE'], anyOfFor: 'ANY' } as const;
+    return [
+      ...eachTable([view], database, 'CREATE VIEW'),
+      ...(mode === 'create' ? NO_NEEDS : eachTable([view], database, 'DROP')),
+      ...tablesRead(query, database).map((table) => unlessTemporary({ ...looks, ...table })),
+      ...definerPrivileges(definer),
+    ];
+  },
+  'drop-view': ({ views }, database) => eachTable(views, database, 'DROP'),
+  'create-program': createProgramNeeds,
+  'alter-program': alterProgramNeeds,
+  /** For routines and triggers see `catalogNeeds`. */
+  'drop-program': ({ type, name }, database) => (type === 'event' ? onEvent(name, database) : NO_NEEDS),
+  sequence: ({ action, names }, database) =>
+    eachTable(names, database, action === 'create' ? 'CREATE' : action === 'alter' ? 'ALTER' : 'DROP'),
+};
+
+/** Requires ALTER, unless the actions' requirements already include it. */
+function moreThanAlter(more: readonly Need[], table: TableName, database: string | null): readonly Need[] {
+  const named = more.some((need) => need.kind === 'table' && need.privileges.includes('ALTER'));
+  return named ? NO_NEEDS : eachVisibleTable([table], database, 'ALTER');
+}

@@ -1,0 +1,13 @@
+/**
+ * Recognizes ALTER INSTANCE RELOAD TLS. The parser gives it the catch-all kind 'other', and all other statements of
+ * that kind are rejected as unsupported.
+ */
+
+import type { OtherStatement } from '../../../parser/index.ts';
+
+const RELOAD_TLS = /^ALTER\s+INSTANCE\s+RELOAD\s+TLS(\s+NO\s+ROLLBACK\s+ON\s+ERROR)?\s*$/i;
+
+/** MySQL needs it after SET GLOBAL tls_version, so scripts send it. */
+export function reloadsTls({ text }: OtherStatement): boolean {
+  return RELOAD_TLS.test(text);
+}

@@ -1,0 +1,123 @@
+/** Finds the tables that an AST reads. MySQL checks SELECT on them before anything else. */
+
+import { sqlErrors } from '../../../engine/index.ts';
+import {
+  type BaseTable,
+  type Identifier,
+  isLeafKind,
+  type QueryExpression,
+  type TableName,
+  type TableQuery,
+} from '../../../parser/index.ts';
+import type { GuardedTable, TableNeed } from '../../statement/required-privileges.ts';
+
+/** Names of the common table expressions in scope. They are case-sensitive, as in the planner. */
+type Scope = ReadonlySet<string>;
+
+const NOTHING: Scope = new Set();
+
+function isNode(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && !(value instanceof Uint8Array);
+}
+
+/** Returns the database that a statement means. Throws 1046 if there is none, so that no check is skipped for lack of a name. */
+export function databaseAt(given: Identifier | undefined, current: string | null): string {
+  const database = given?.name ?? current;
+  if (database === null) throw sqlErrors.noDb();
+  return database;
+}
+
+/** Returns the table that a name stands for. Throws 1046. */
+export function tableAt({ schema, name }: TableName, database: string | null): GuardedTable {
+  return { database: databaseAt(schema, database), table: name.name };
+}
+
+export interface NamedTable extends GuardedTable {
+  /** The table's alias in the statement. */
+  readonly alias: string | undefined;
+}
+
+export function tablesRead(node: unknown, database: string | null): readonly GuardedTable[] {
+  return tablesNamed(node, database).map(({ alias: _, ...table }) => table);
+}
+
+/** Returns the tables in the order in which MySQL checks them, with those of FROM first. */
+export function tablesNamed(node: unknown, database: string | null): readonly NamedTable[] {
+  const found: NamedTable[] = [];
+  const add = (reference: BaseTable | TableQuery, scope: Scope): void => {
+    const { table: name } = reference;
+    if (name.schema === undefined && scope.has(name.name.name)) return;
+    const table = tableAt(name, database);
+    const alias = reference.kind === 'table' ? reference.alias?.name : undefined;
+    found.push({ ...table, alias });
+  };
+  const visit = (value: unknown, scope: Scope): void => {
+    if (Array.isArray(value)) {
+      for (const item of value) visit(item, scope);
+      return;
+    }
+    if (!isNode(value) || isLeafKind(value['kind'])) return;
+    if (value['kind'] === 'table' || value['kind'] === 'table-query') {
+      add(value as unknown as BaseTable | TableQuery, scope);
+      return;
+    }
+    const inner = 'with' in value ? visitWith(value as unknown as QueryExpression, scope, visit) : scope;
+    if ('from' in value) visit(value['from'], inner);
+    for (const name in value) if (name !== 'from' && name !== 'with') visit(value[name], inner);
+  };
+  visit(node, NOTHING);
+  return found;
+}
+
+/** Visits a WITH clause. Each CTE sees the earlier ones, and itself if it is recursive. */
+function visitWith(
+  node: Pick<QueryExpression, 'with'>,
+  outer: Scope,
+  visit: (value: unknown, scope: Scope) => void,
+): Scope {
+  if (node.with === undefined) return outer;
+  const scope = new Set(outer);
+  for (const { name, query } of node.with.tables) {
+    if (node.with.recursive) scope.add(name.name);
+    visit(query, new Set(scope));
+    scope.add(name.name);
+  }
+  return scope;
+}
+
+export function readPrivileges(node: unknown, database: string | null): readonly TableNeed[] {
+  return tablesRead(node, database).map((table) =>
+    unlessTemporary({ kind: 'table', ...table, privileges: ['SELECT'] }),
+  );
+}
+
+/** Requires all of the privileges on each named permanent table. */
+export function eachTable(
+  tables: readonly TableName[],
+  database: string | null,
+  ...privileges: readonly string[]
+): readonly TableNeed[] {
+  return tables.map((name) => ({ kind: 'table', ...tableAt(name, database), privileges }));
+}
+
+/** Like `eachTable`, for statements in which a temporary table hides the permanent table of its name. */
+export function eachVisibleTable(
+  tables: readonly TableName[],
+  database: string | null,
+  ...privileges: readonly string[]
+): readonly TableNeed[] {
+  return eachTable(tables, database, ...privileges).map(unlessTemporary);
+}
+
+/** Like `eachTable`, for statements for which privileges on single columns do not suffice. */
+export function wholeTables(
+  tables: readonly TableName[],
+  database: string | null,
+  ...privileges: readonly string[]
+): readonly TableNeed[] {
+  return eachTable(tables, database, ...privileges).map((need) => ({ ...need, isOnWhole: true }));
+}
+
+export function unlessTemporary(need: TableNeed): TableNeed {
+  return { ...need, waivedByTemporary: need.table };
+}

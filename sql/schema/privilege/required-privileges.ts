@@ -1,0 +1,83 @@
+/**
+ * The privileges that a statement requires before it is bound. Every statement gets them from here, whether a client sent it as
+ * text, prepared it, or it is part of a routine, trigger or event.
+ */
+
+import { identityOf } from '../../../engine/index.ts';
+import type { Statement, TableName } from '../../../parser/index.ts';
+import type { ProgramKind } from '../../statement/program-info.ts';
+import { type Need, NO_NEEDS, type TableNeed } from '../../statement/required-privileges.ts';
+import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
+import { isTemporaryTable } from '../catalog/temporary-ids.ts';
+import { routinePrivilege } from './program-privileges.ts';
+import { tableAt } from './read-tables.ts';
+import { statementPrivileges } from './statement-privileges.ts';
+
+/** `catalog` includes the session's temporary tables. Throws 1046 for a name without a database. */
+export function requiredPrivileges(
+  statement: Statement,
+  database: string | null,
+  catalog: CatalogSnapshot,
+): readonly Need[] {
+  const needs = statementPrivileges(statement, database).filter((need) => !isWaived(need, catalog));
+  return [...needs, ...catalogNeeds(statement, database, catalog.stored)];
+}
+
+function isWaived(need: Need, catalog: CatalogSnapshot): boolean {
+  if ((need.kind !== 'table' && need.kind !== 'database') || need.waivedByTemporary === undefined) return false;
+  const table = catalog.table(need.database, need.waivedByTemporary);
+  return table !== undefined && isTemporaryTable(table);
+}
+
+/** Returns the required privileges that depend on a stored object: on its definer, or on the table of a trigger. */
+function catalogNeeds(statement: Statement, database: string | null, catalog: CatalogSnapshot): readonly Need[] {
+  switch (statement.kind) {
+    case 'call': {
+      const { database: home, table: name } = tableAt(statement.procedure, database);
+      const program = catalog.program('procedure', home, name);
+      return [routinePrivilege({ type: 'procedure', database: home, name }, 'EXECUTE', program)];
+    }
+    case 'alter-program':
+    case 'drop-program':
+      return changeNeeds(statement.type, statement.name, database, catalog);
+    case 'drop-view':
+      return statement.views.flatMap((name) => {
+        const place = tableAt(name, database);
+        return ownerNeeds(catalog.table(place.database, place.table)?.view?.definer);
+      });
+    case 'show':
+      if (statement.what.kind !== 'create trigger') return NO_NEEDS;
+      return triggerNeeds(statement.what.name, database, catalog).map((need) => ({ ...need, hidesTable: true }));
+    default:
+      return NO_NEEDS;
+  }
+}
+
+function changeNeeds(
+  type: ProgramKind,
+  named: TableName,
+  current: string | null,
+  catalog: CatalogSnapshot,
+): readonly Need[] {
+  if (type === 'trigger') return triggerNeeds(named, current, catalog);
+  const { database, table: name } = tableAt(named, current);
+  const program = catalog.program(type, database, name);
+  const owner = ownerNeeds(program?.definer);
+  return type === 'event' ? owner : [routinePrivilege({ type, database, name }, 'ALTER ROUTINE', program), ...owner];
+}
+
+/** Only system users change the objects of a system user. */
+function ownerNeeds(definer: string | undefined): readonly Need[] {
+  return definer === undefined ? NO_NEEDS : [{ kind: 'system-user', account: definer }];
+}
+
+/** There are none for a trigger that does not exist, which the statement reports itself. */
+function triggerNeeds(named: TableName, current: string | null, catalog: CatalogSnapshot): readonly TableNeed[] {
+  const { database, table: name } = tableAt(named, current);
+  const trigger = catalog.program('trigger', database, name)?.trigger;
+  if (trigger === undefined) return [];
+  const tables = [...(catalog.database(database)?.tables.values() ?? [])];
+  // If the table is not found, the empty name matches no table grant, so the privilege is required on the database.
+  const table = tables.find((each) => identityOf(each) === trigger.table)?.name ?? '';
+  return [{ kind: 'table', database, table, privileges: ['TRIGGER'] }];
+}

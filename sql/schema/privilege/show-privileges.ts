@@ -1,0 +1,144 @@
+/** The privileges required by SHOW and DESCRIBE. Their results are also filtered to what the account may see. */
+
+import type { AccountName, ShowStatement } from '../../../parser/index.ts';
+import { type Need, NO_NEEDS, type TableNeed } from '../../statement/required-privileges.ts';
+import { TABLE_PRIVILEGES } from './privilege-names.ts';
+import { databaseAt, eachTable, eachVisibleTable, unlessTemporary } from './read-tables.ts';
+
+const PROCESS: readonly Need[] = [{ kind: 'global', anyOf: ['PROCESS'] }];
+const BACKUP: readonly Need[] = [{ kind: 'global', anyOf: ['SUPER', 'BACKUP_ADMIN'] }];
+const REPLICATION_CLIENT: readonly Need[] = [{ kind: 'global', anyOf: ['SUPER', 'REPLICATION CLIENT'] }];
+const REPLICATION_SLAVE: readonly Need[] = [{ kind: 'global', anyOf: ['REPLICATION SLAVE'] }];
+
+/** Returns the requirement for describing a table, which is any privilege on it or its columns. */
+export function describePrivilege(database: string, table: string): TableNeed {
+  return { kind: 'table', database, table, privileges: ['SELECT'], orAnythingOnTable: true, isLookedUp: true };
+}
+
+function inDatabase(database: string, isLookedUp: boolean): readonly Need[] {
+  return [{ kind: 'presence', database, isLookedUp }];
+}
+
+function eventsOf(database: string): readonly Need[] {
+  return [{ kind: 'database', database, privileges: ['EVENT'] }];
+}
+
+/** Showing another account requires the privilege to read the system tables. */
+function ofAccount(account: AccountName | undefined, otherwise: Need): readonly Need[] {
+  if (account === undefined || account.kind === 'current-user') return NO_NEEDS;
+  return [{ kind: 'self', account: `${account.user}@${account.host.toLowerCase()}`, otherwise }];
+}
+
+/** These show only the session's own state, facts about the server, or rows of information_schema that are filtered by account. */
+type UnrestrictedKind =
+  | 'databases'
+  | 'character set'
+  | 'collation'
+  | 'plugins'
+  | 'privileges'
+  | 'engines'
+  | 'variables'
+  | 'status'
+  | 'processlist'
+  | 'config'
+  | 'warnings'
+  | 'errors'
+  | 'warning count'
+  | 'error count'
+  | 'profile'
+  | 'profiles'
+  | 'open tables'
+  | 'procedure status'
+  | 'function status'
+  | 'procedure code'
+  | 'function code'
+  | 'create procedure'
+  | 'create function'
+  | 'placement'
+  | 'placement labels'
+  | 'create placement policy'
+  | 'create resource group'
+  // The rest are refused as not supported.
+  | 'library status'
+  | 'create library'
+  | 'sequences'
+  | 'create sequence'
+  | 'builtins'
+  | 'regions'
+  | 'analyze status'
+  | 'stats_meta'
+  | 'stats_histograms'
+  | 'stats_topn'
+  | 'stats_buckets'
+  | 'stats_healthy'
+  | 'other';
+
+/** A kind of SHOW that has no case here and is not in the list does not compile. */
+function unrestricted(_kind: UnrestrictedKind): readonly Need[] {
+  return NO_NEEDS;
+}
+
+export function showStatementPrivileges(
+  { what }: Pick<ShowStatement, 'what'>,
+  database: string | null,
+): readonly Need[] {
+  switch (what.kind) {
+    case 'columns':
+    case 'index':
+      return eachTable([what.table], database).map((place) =>
+        unlessTemporary(describePrivilege(place.database, place.table)),
+      );
+    case 'create table':
+      return eachVisibleTable([what.table], database, ...TABLE_PRIVILEGES).map((need) => ({
+        ...need,
+        anyOfFor: 'SHOW',
+        isOnWhole: true,
+      }));
+    case 'create view':
+      return [...eachTable([what.table], database, 'SELECT'), ...eachTable([what.table], database, 'SHOW VIEW')];
+    case 'table regions':
+    case 'table next_row_id':
+      return eachTable([what.table], database, 'SELECT');
+    case 'placement of table':
+      return eachTable([what.table], database, 'SELECT').map((need) => ({ ...need, orAnythingOnTable: true }));
+    case 'create database':
+    case 'placement of database':
+      return inDatabase(what.database.name, false);
+    case 'tables':
+    case 'table status':
+    case 'triggers':
+      return inDatabase(databaseAt(what.database, database), true);
+    case 'events':
+      return eventsOf(databaseAt(what.database, database));
+    case 'create event':
+      return eventsOf(databaseAt(what.name.schema, database));
+    case 'create trigger':
+      // The catalog knows the trigger's table: see `catalogNeeds`.
+      return NO_NEEDS;
+    case 'grants':
+      return ofAccount(what.account, { kind: 'table', database: 'mysql', table: 'user', privileges: ['SELECT'] });
+    case 'create user':
+      return ofAccount(what.account, { kind: 'database', database: 'mysql', privileges: ['SELECT'] });
+    case 'bindings':
+      // A global binding shows the names and values of another account's statement.
+      return what.scope === 'global' ? [{ kind: 'global', anyOf: ['SUPER'] }] : NO_NEEDS;
+    case 'engine':
+      return PROCESS;
+    case 'backups':
+    case 'restores':
+    case 'backup logs status':
+      return BACKUP;
+    case 'binary logs':
+    case 'master status':
+    case 'replica status':
+    case 'slave status':
+      return REPLICATION_CLIENT;
+    case 'binlog events':
+    case 'relaylog events':
+    case 'replicas':
+    case 'slave hosts':
+      return REPLICATION_SLAVE;
+    default:
+      return unrestricted(what.kind);
+  }
+}

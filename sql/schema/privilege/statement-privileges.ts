@@ -1,0 +1,184 @@
+/**
+ * The privileges that each kind of statement requires, as far as its AST determines them. These are the checks that
+ * MySQL 8.0 makes first, in its order. `required-privileges.ts` adds those that depend on the catalog, and the binder
+ * adds those for columns and views.
+ */
+
+import type { Statement, TableName } from '../../../parser/index.ts';
+import { type GlobalNeed, type Need, NO_NEEDS } from '../../statement/required-privileges.ts';
+import type { StatementOf } from '../../statement/traits.ts';
+import { accountStatementPrivileges } from './account-privileges.ts';
+import { ddlPrivileges } from './ddl-privileges.ts';
+import {
+  deletePrivileges,
+  insertPrivileges,
+  loadDataPrivileges,
+  queryPrivileges,
+  updatePrivileges,
+} from './dml-privileges.ts';
+import { reloadsTls } from './other-statements.ts';
+import { eachTable, eachVisibleTable, wholeTables } from './read-tables.ts';
+import { setStatementPrivileges, VARIABLES } from './set-privileges.ts';
+import { showStatementPrivileges } from './show-privileges.ts';
+
+type Kind = Statement['kind'];
+type Of<K extends Kind> = Extract<Statement, { readonly kind: K }>;
+
+type NeedsOf<K extends Kind> = (statement: Of<K>, database: string | null) => readonly Need[];
+
+const anybody = (): readonly Need[] => NO_NEEDS;
+
+function globally(...anyOf: readonly string[]): () => readonly GlobalNeed[] {
+  const needs: readonly GlobalNeed[] = [{ kind: 'global', anyOf }];
+  return () => needs;
+}
+
+/** SET RESOURCE GROUP and the RESOURCE_GROUP hint each need one of these. */
+export const CHOOSE_GROUP_PRIVILEGES = ['RESOURCE_GROUP_ADMIN', 'RESOURCE_GROUP_USER'] as const;
+
+const RESOURCE_GROUP: Need = {
+  kind: 'global',
+  anyOf: CHOOSE_GROUP_PRIVILEGES,
+  named: 'RESOURCE_GROUP_ADMIN OR RESOURCE_GROUP_USER',
+};
+
+const BACKUP_NEEDS: readonly Need[] = [{ kind: 'global', anyOf: ['SUPER', 'BACKUP_ADMIN'] }];
+/** The privileges for views, stored programs and foreign keys are checked when the backup's contents are known. */
+function restoreNeeds({ databases, tables }: StatementOf<'backup'>, database: string | null): readonly Need[] {
+  const privileges = ['CREATE', 'INSERT'];
+  const created = tables.map(({ name, as = name }) => ({ ...as, schema: as.schema ?? name.schema }));
+  return [
+    { kind: 'global', anyOf: ['SUPER'] },
+    ...databases.map(({ name, as = name }): Need => ({ kind: 'database', database: as.name, privileges })),
+    ...wholeTables(created, database, ...privileges),
+  ];
+}
+
+const XA_RECOVER: Need = { kind: 'global', anyOf: ['XA_RECOVER_ADMIN'], isForXa: true };
+
+/** The FLUSH targets that have their own privilege as an alternative to RELOAD. */
+const FLUSH_PRIVILEGES: ReadonlyMap<string, string> = new Map([
+  ['tables', 'FLUSH_TABLES'],
+  ['status', 'FLUSH_STATUS'],
+  ['user_resources', 'FLUSH_USER_RESOURCES'],
+  ['optimizer_costs', 'FLUSH_OPTIMIZER_COSTS'],
+]);
+
+function flushNeeds({ targets, tables, lock }: Of<'flush'>, database: string | null): readonly Need[] {
+  const needs = targets.map((target): Need => {
+    if (target === 'privileges') return { kind: 'global', anyOf: ['RELOAD', 'FLUSH_PRIVILEGES'], named: 'RELOAD' };
+    const own = FLUSH_PRIVILEGES.get(target);
+    return { kind: 'global', anyOf: own === undefined ? ['RELOAD'] : ['RELOAD', own] };
+  });
+  if (lock === undefined) return needs;
+  return [...needs, ...lockNeeds(tables, database)];
+}
+
+function lockNeeds(tables: readonly TableName[], database: string | null): readonly Need[] {
+  return eachVisibleTable(tables, database, 'SELECT').flatMap((need): readonly Need[] => [
+    { kind: 'database', database: need.database, privileges: ['LOCK TABLES'], waivedByTemporary: need.table },
+    need,
+  ]);
+}
+
+/** One entry per kind: a statement without one does not compile. */
+const NEEDS: { readonly [K in Kind]: NeedsOf<K> } = {
+  // Queries and DML
+  query: queryPrivileges,
+  insert: insertPrivileges,
+  update: updatePrivileges,
+  delete: deletePrivileges,
+  'load-data': loadDataPrivileges,
+  'flashback-to-timestamp': ({ tables }, database) =>
+    wholeTables(tables, database, 'SELECT', 'INSERT', 'UPDATE', 'DELETE'),
+  explain: ({ target }, database) =>
+    target.kind === 'statement' ? statementPrivileges(target.statement, database) : NO_NEEDS,
+  batch: ({ statement }, database) => statementPrivileges(statement, database),
+  handler: ({ table, action }, database) =>
+    action === 'open' ? eachVisibleTable([table], database, 'SELECT') : NO_NEEDS,
+  // DDL
+  ...ddlPrivileges,
+  // Accounts
+  ...accountStatementPrivileges,
+  // Maintenance
+  'table-maintenance': ({ tables, operation, isLocal }, database) => {
+    if (operation === 'checksum') return eachVisibleTable(tables, database, 'SELECT');
+    if (operation === 'assign_to_keycache' || operation === 'preload_keys')
+      return eachVisibleTable(tables, database, 'INDEX');
+    if (operation === 'optimize' && isLocal)
+      return eachVisibleTable(tables, database, 'SELECT', 'INSERT').map((need) => ({
+        ...need,
+        orGlobally: 'OPTIMIZE_LOCAL_TABLE',
+      }));
+    if (operation !== 'check') return eachVisibleTable(tables, database, 'SELECT', 'INSERT');
+    return eachVisibleTable(tables, database, 'SELECT').map((need) => ({ ...need, orAnythingOnTable: true }));
+  },
+  'analyze-table': ({ tables }, database) => eachVisibleTable(tables, database, 'SELECT', 'INSERT'),
+  flush: flushNeeds,
+  reset: ({ target }) => (target.startsWith('persist') ? [VARIABLES] : [{ kind: 'global', anyOf: ['RELOAD'] }]),
+  'purge-binary-logs': globally('SUPER', 'BINLOG_ADMIN'),
+  /** With REPLICATION_APPLIER alone, each event also needs the privilege for its change. */
+  binlog: globally('SUPER', 'BINLOG_ADMIN', 'REPLICATION_APPLIER'),
+  replication: ({ command }) => [
+    { kind: 'global', anyOf: command.action === 'reset' ? ['RELOAD'] : ['SUPER', 'REPLICATION_SLAVE_ADMIN'] },
+  ],
+  /** RESTORE also restores accounts, so it requires SUPER. */
+  backup: (statement, database) => (statement.action === 'restore' ? restoreNeeds(statement, database) : BACKUP_NEEDS),
+  split: ({ table }, database) => eachTable([table], database, 'SELECT', 'INSERT'),
+  admin: globally('SUPER'),
+  binding: globally('SUPER'),
+  'set-resource-group': () => [RESOURCE_GROUP],
+  'resource-group': globally('RESOURCE_GROUP_ADMIN'),
+  'query-watch': globally('RESOURCE_GROUP_ADMIN'),
+  /** The rest are refused as not supported. */
+  other: (statement) => (reloadsTls(statement) ? [{ kind: 'global', anyOf: ['CONNECTION_ADMIN'] }] : NO_NEEDS),
+  // Locks
+  'lock-tables': ({ tables }, database) =>
+    lockNeeds(
+      tables.map(({ table }) => table),
+      database,
+    ),
+  'unlock-tables': anybody,
+  'placement-policy': globally('SUPER'),
+  'set-config': globally('SUPER'),
+  'lock-instance': globally('BACKUP_ADMIN'),
+  'unlock-instance': globally('BACKUP_ADMIN'),
+  // Information
+  show: showStatementPrivileges,
+  'describe-table': ({ table }, database) =>
+    showStatementPrivileges({ what: { kind: 'columns', full: false, extended: false, table } }, database),
+  help: anybody,
+  comment: anybody,
+  'get-diagnostics': anybody,
+  // Session state
+  set: setStatementPrivileges,
+  'set-transaction': ({ scope }) => (scope === 'global' ? [VARIABLES] : NO_NEEDS),
+  /** The session checks USE itself, because it captures the database's privileges. */
+  use: anybody,
+  /** Its expressions are checked when they are planned, like those of SET and KILL. */
+  do: anybody,
+  /** See `catalogNeeds`. The arguments are checked when they are planned. */
+  call: anybody,
+  prepare: anybody,
+  execute: anybody,
+  deallocate: anybody,
+  signal: anybody,
+  resignal: anybody,
+  /** The check depends on the owner of the target connection, so it is made at execution. */
+  kill: anybody,
+  'start-transaction': anybody,
+  commit: anybody,
+  rollback: anybody,
+  savepoint: anybody,
+  'rollback-to-savepoint': anybody,
+  'release-savepoint': anybody,
+  xa: ({ action }) => (action === 'recover' ? [XA_RECOVER] : NO_NEEDS),
+};
+
+export function statementPrivileges(statement: Statement, database: string | null): readonly Need[] {
+  const needs = NEEDS[statement.kind] as (statement: Statement, database: string | null) => readonly Need[];
+  return needs(statement, database);
+}
+
+/** All statement kinds, so that a test can verify that it covers each one. */
+export const STATEMENT_KINDS = Object.keys(NEEDS) as readonly Kind[];

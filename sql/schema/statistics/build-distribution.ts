@@ -1,0 +1,78 @@
+/** Builds a column's distribution from the values of a sample. */
+
+import { cooperativeSort, type YieldPoint } from '../../../base/index.ts';
+import { estimateDistinct, type ValueCounter } from './distinct-values.ts';
+import type { Distribution, FrequentValue } from './distribution.ts';
+
+const MAX_FREQUENT = 100;
+const BUCKETS = 100;
+/** A value counts as frequent if it occurs at least this many times as often as the average value. */
+const FREQUENT = 1.25;
+/** A value with fewer rows in a partial sample does not count as frequent. */
+const MIN_SAMPLED_ROWS = 4;
+/** Nor does one in fewer pages. It may be as common as its neighbors, whose pages were not sampled. */
+const MIN_SAMPLED_PAGES = 3;
+
+export interface ColumnSample {
+  /** The non-NULL values. */
+  readonly values: ValueCounter;
+  readonly nulls: number;
+  readonly rows: number;
+  /** The fraction of the table's rows that the sample contains. */
+  readonly fraction: number;
+}
+
+export async function buildDistribution(sample: ColumnSample, yieldPoint: YieldPoint): Promise<Distribution> {
+  const { values, nulls, rows, fraction } = sample;
+  const { counts } = values;
+  const nullShare = rows === 0 ? 0 : nulls / rows;
+  const distinct = estimateDistinct(counts, fraction);
+  const keys = await cooperativeSort(values.keys(), yieldPoint);
+  const byKey = keys.map((key) => [key, values.rowsOf(key)] as const);
+  await yieldPoint();
+  const isKnownWhole = counts.distinct <= MAX_FREQUENT && (fraction >= 1 || counts.inOnePage === 0);
+  const chosen = isKnownWhole ? undefined : mostFrequent(byKey, sample, distinct);
+  const frequent: FrequentValue[] = [];
+  const rest: (readonly [string, number])[] = [];
+  for (const value of byKey) {
+    const [key, count] = value;
+    if (chosen === undefined || chosen.has(key)) frequent.push({ key, share: count / rows });
+    else rest.push(value);
+  }
+  return { distinct, nullShare, frequent, ...equiDepth(rest) };
+}
+
+function mostFrequent(
+  values: readonly (readonly [string, number])[],
+  { values: counter, rows, nulls, fraction }: ColumnSample,
+  distinct: number,
+): ReadonlySet<string> {
+  const average = (rows - nulls) / Math.max(1, distinct);
+  const least = Math.max(average * FREQUENT, fraction >= 1 ? 2 : MIN_SAMPLED_ROWS);
+  const candidates = values
+    .filter(([key, count]) => count >= least && (fraction >= 1 || counter.pagesOf(key) >= MIN_SAMPLED_PAGES))
+    .sort(([, left], [, right]) => right - left);
+  return new Set(candidates.slice(0, MAX_FREQUENT).map(([key]) => key));
+}
+
+/** Computes the bounds of equi-depth buckets. A value that fills several buckets appears as several bounds. */
+function equiDepth(values: readonly (readonly [string, number])[]): Pick<Distribution, 'bounds' | 'spread'> {
+  const [first] = values;
+  if (first === undefined) return { bounds: [], spread: [] };
+  let total = 0;
+  for (const [, count] of values) total += count;
+  const wanted = Math.min(BUCKETS, total - 1);
+  const bounds = [first[0]];
+  const spread: number[] = [];
+  let passed = 0;
+  let begun = 0;
+  for (const [i, [key, count]] of values.entries()) {
+    passed += count;
+    while (bounds.length <= wanted && passed >= 1 + ((total - 1) * bounds.length) / wanted) {
+      bounds.push(key);
+      spread.push((i + 1 - begun) / values.length);
+      begun = i + 1;
+    }
+  }
+  return { bounds, spread };
+}

@@ -1,0 +1,191 @@
+/**
+ * Collects the statistics of one table. It samples the records and then processes one column or index at a time, so
+ * that only its values are in memory.
+ */
+
+import { cooperativeSort, defined, type KvPair, type Random, type YieldPoint } from '../../../base/index.ts';
+import {
+  type ColumnInfo,
+  type Datum,
+  type FieldType,
+  type IndexInfo,
+  isOrderedIndex,
+  type TableInfo,
+  UTC,
+} from '../../../engine/index.ts';
+import type { Reader } from '../../../tikv-lite/index.ts';
+import { type TableCodec, tableCodec } from '../table/table-codec.ts';
+import { recordsInKeyOrder } from '../table/table-scan.ts';
+import { buildDistribution } from './build-distribution.ts';
+import { type CollectedTable, type ColumnStatistics, type IndexStatistics, keyTypeOf } from './collected-table.ts';
+import { estimateDistinct, ValueCounter } from './distinct-values.ts';
+import { type CountedValue, histogramDocument } from './histogram.ts';
+import { type RowSample, sampleRows } from './row-sample.ts';
+import { hasKeys, valueKey } from './value-keys.ts';
+
+export interface CollectOptions {
+  readonly reader: Reader;
+  readonly random: Random;
+  /** Since the epoch. */
+  readonly nowMicros: number;
+  /** The sample size in rows. A smaller table is read completely. */
+  readonly wantedRows: number;
+  /** The current estimate of the table's row count. */
+  readonly expectedRows?: number | undefined;
+  /** The bucket counts of the requested histograms, by column id. */
+  readonly histograms?: ReadonlyMap<number, number> | undefined;
+  /** Called after about every millisecond of work. An exception from it aborts the collection. */
+  readonly yieldPoint: YieldPoint;
+}
+
+/** TIMESTAMP values are compared as they are stored. */
+/** Only this many leading columns get statistics. */
+const MAX_COLUMNS = 256;
+/** A column whose declared length exceeds this (MEDIUMTEXT and above) may hold large values. */
+const LARGE_VALUE = 1 << 20;
+/** The number of entries from which an index's average entry size is computed. */
+const MEASURED_ENTRIES = 200;
+
+export async function collectTable(table: TableInfo, options: CollectOptions): Promise<CollectedTable> {
+  const codec = tableCodec(table);
+  const sample = await sampleRows({
+    ...options,
+    ...recordsInKeyOrder(options.reader, table),
+    hasNumbers: !table.isCommonHandle && table.partitioning === undefined,
+    mayBeLarge: table.columns.some(({ type }) => type.class === 'json' || type.length > LARGE_VALUE),
+  });
+  const columns = new Map<number, ColumnStatistics>();
+  for (const column of table.columns.slice(0, MAX_COLUMNS)) {
+    if (column.state !== 'public' || !hasKeys(column.type)) continue;
+    const { values, nulls } = await countValues(codec, sample, [column.offset], options);
+    const counted = { values, nulls, rows: sample.sampledRows, fraction: fractionOf(sample) };
+    const distribution = await buildDistribution(counted, options.yieldPoint);
+    const buckets = options.histograms?.get(column.id);
+    const histogram =
+      buckets === undefined ? {} : { histogram: await histogramOf(codec, column, buckets, sample, options) };
+    columns.set(column.id, { type: keyTypeOf(column.type), distribution, ...histogram });
+  }
+  const indexes = new Map<number, IndexStatistics>();
+  for (const index of table.indexes) {
+    if (index.state !== 'public' || !isOrderedIndex(index)) continue;
+    indexes.set(index.id, await indexStatistics(codec, index, sample, columns, options));
+  }
+  const { rows, rowBytes, sampledRows } = sample;
+  return { rows, rowBytes, sampledRows, atSeconds: Math.floor(options.nowMicros / 1_000_000), columns, indexes };
+}
+
+function fractionOf({ sampledRows, rows, isWhole }: RowSample): number {
+  return isWhole ? 1 : sampledRows / rows;
+}
+
+interface CountedValues {
+  /** Excludes NULL for a single column. For several columns, NULL counts as a value. */
+  readonly values: ValueCounter;
+  readonly nulls: number;
+}
+
+async function countValues(
+  codec: TableCodec,
+  { pages }: RowSample,
+  offsets: readonly number[],
+  { yieldPoint }: CollectOptions,
+): Promise<CountedValues> {
+  const { columns } = codec.table;
+  const types = offsets.map((offset) => defined(columns[offset], 'an offset of the table').type);
+  const decoder = codec.decoder(offsets);
+  const values = new ValueCounter();
+  let nulls = 0;
+  for (const [number, page] of pages.entries()) {
+    for (const { key, value } of page) {
+      const row = decoder.decode(codec.handleOf(key), value, UTC);
+      if (offsets.length === 1 && row[0] === null) nulls++;
+      else values.add(combined(row, types), number);
+    }
+    await yieldPoint();
+  }
+  return { values, nulls };
+}
+
+async function histogramOf(
+  codec: TableCodec,
+  { offset, type }: ColumnInfo,
+  buckets: number,
+  sample: RowSample,
+  { yieldPoint, nowMicros }: CollectOptions,
+): Promise<string> {
+  const decoder = codec.decoder([offset]);
+  const counted = new Map<string, { value: Datum; rows: number }>();
+  let nulls = 0;
+  for (const page of sample.pages) {
+    for (const { key, value } of page) {
+      const datum = decoder.decode(codec.handleOf(key), value, UTC)[0] ?? null;
+      const place = datum === null ? undefined : valueKey(datum, type);
+      const known = place === undefined ? undefined : counted.get(place);
+      if (place === undefined) nulls++;
+      else if (known === undefined) counted.set(place, { value: datum, rows: 1 });
+      else known.rows++;
+    }
+    await yieldPoint();
+  }
+  const keys = await cooperativeSort(counted.keys(), yieldPoint);
+  const values = keys.map((key) => counted.get(key) as CountedValue);
+  const found = { values, nulls, rows: sample.sampledRows, fraction: fractionOf(sample) };
+  return histogramDocument(type, found, buckets, nowMicros);
+}
+
+function combined(row: readonly Datum[], types: readonly FieldType[]): string {
+  const [only] = types;
+  if (only !== undefined && types.length === 1) return row[0] === null ? '\0' : valueKey(row[0] as Datum, only);
+  let key = '';
+  for (let i = 0; i < row.length; i++) {
+    const value = row[i] as Datum;
+    key += value === null ? '\0' : valueKey(value, types[i] as (typeof types)[number]);
+  }
+  return key;
+}
+
+async function indexStatistics(
+  codec: TableCodec,
+  index: IndexInfo,
+  sample: RowSample,
+  columns: ReadonlyMap<number, ColumnStatistics>,
+  options: CollectOptions,
+): Promise<IndexStatistics> {
+  const offsets = index.columns.map(({ columnOffset }) => columnOffset);
+  const ids = offsets.map((offset) => defined(codec.table.columns[offset], 'an offset of the table').id);
+  const distinct: number[] = [];
+  for (let length = 1; length <= offsets.length; length++) {
+    const isKey = (index.unique || index.primary) && length === offsets.length;
+    const single = length === 1 ? columns.get(ids[0] as number)?.distribution : undefined;
+    if (isKey && offsets.every((offset) => codec.table.columns[offset]?.type.nullable === false)) {
+      distinct.push(sample.rows);
+    } else if (single !== undefined) {
+      distinct.push(single.distinct + (single.nullShare > 0 ? 1 : 0));
+    } else {
+      const { values } = await countValues(codec, sample, offsets.slice(0, length), options);
+      distinct.push(Math.round(estimateDistinct(values.counts, fractionOf(sample))));
+    }
+  }
+  return { columns: ids, distinct, entryBytes: entryBytes(codec, index, sample) };
+}
+
+function entryBytes(codec: TableCodec, index: IndexInfo, { pages }: RowSample): number {
+  const own = codec.indexes.find((candidate) => candidate.index.id === index.id);
+  const rows = spread(pages, MEASURED_ENTRIES);
+  if (own === undefined || rows.length === 0) return 0;
+  const decoder = codec.rowDecoder();
+  let bytes = 0;
+  for (const { key, value } of rows) {
+    const handle = codec.handleOf(key);
+    const entry = own.encode(decoder.decode(handle, value, UTC), handle, UTC);
+    bytes += entry.key.length + entry.value.length;
+  }
+  return bytes / rows.length;
+}
+
+/** Picks about `wanted` rows, spread evenly over the pages. */
+function spread(pages: readonly (readonly KvPair[])[], wanted: number): readonly KvPair[] {
+  const perPage = Math.max(1, Math.ceil(wanted / Math.max(1, pages.length)));
+  const step = Math.max(1, Math.floor(pages.length / wanted));
+  return pages.filter((_, i) => i % step === 0).flatMap((page) => page.slice(0, perPage));
+}

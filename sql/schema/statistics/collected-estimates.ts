@@ -1,0 +1,304 @@
+/** Estimates based on collected statistics, scaled to the table's current row count. */
+
+import type { Expression, FieldType, TableInfo } from '../../../engine/index.ts';
+import { type CollectedTable, distributionOf } from './collected-table.ts';
+import { DefaultEstimates } from './default-estimates.ts';
+import { averageShare, type Distribution, type KeyLimit, shareBetween, shareOfKey } from './distribution.ts';
+import {
+  type ColumnEstimates,
+  constantsOnly,
+  type KeyRangeSpec,
+  type PlanValues,
+  sumOfCounts,
+  type TableEstimates,
+  type ValueBound,
+} from './table-estimates.ts';
+import { placeOf, valueKey } from './value-keys.ts';
+
+function forgetful(known: PlanValues): PlanValues {
+  return { ...constantsOnly, valueOf: (expression) => known.valueOf(expression) };
+}
+
+/** A longer IN list is sampled down to this many values. */
+const MAX_WEIGHED_VALUES = 1000;
+const SMALL_TABLE = 1_000;
+/** Above this ratio of distinct values to rows, the distinct count is assumed to grow with the table. */
+const GROWING_SHARE = 0.1;
+/** Columns count as correlated if they have this many times fewer combinations than independent columns would. */
+const DEPENDENT = 3;
+
+export class CollectedEstimates implements TableEstimates {
+  readonly rows: number;
+  readonly rowBytes: number;
+  readonly isCollected = true;
+  readonly #table: TableInfo;
+  readonly #collected: CollectedTable;
+  readonly #known: PlanValues;
+  readonly #columns = new Map<number, ColumnEstimates>();
+
+  constructor(table: TableInfo, collected: CollectedTable, rows: number, known: PlanValues) {
+    this.#table = table;
+    this.#collected = collected;
+    this.#known = known;
+    this.rows = rows;
+    this.rowBytes = collected.rowBytes;
+  }
+
+  column(offset: number): ColumnEstimates {
+    let found = this.#columns.get(offset);
+    if (found === undefined) {
+      found = this.#columnAt(offset);
+      this.#columns.set(offset, found);
+    }
+    return found;
+  }
+
+  #columnAt(offset: number): ColumnEstimates {
+    const { rows } = this;
+    const type = this.#table.columns[offset]?.type;
+    if (type === undefined) return new UniqueNumber(rows);
+    const distribution = distributionOf(this.#collected, this.#table, offset);
+    if (distribution === undefined) return new DefaultEstimates(rows).column();
+    const known = this.#isLittleChoice(offset) ? forgetful(this.#known) : this.#known;
+    return new CollectedColumn(type, distribution, this.#grown(distribution.distinct), rows, known);
+  }
+
+  /**
+   * Returns true if the values cannot affect the access path: the table is small, or the column leads the clustered
+   * key.
+   */
+  #isLittleChoice(offset: number): boolean {
+    const { pkIsHandle, isCommonHandle, indexes } = this.#table;
+    const leading = indexes.find(({ primary }) => primary)?.columns[0]?.columnOffset;
+    return this.rows < SMALL_TABLE || ((pkIsHandle || isCommonHandle) && leading === offset);
+  }
+
+  #grown(distinct: number): number {
+    const { rows } = this.#collected;
+    const now = distinct > rows * GROWING_SHARE ? (distinct * this.rows) / Math.max(1, rows) : distinct;
+    return Math.min(now, this.rows);
+  }
+
+  distinct(offsets: readonly number[]): number {
+    const columns = [...new Set(offsets)];
+    const [first] = columns;
+    if (first === undefined) return Math.min(1, this.rows);
+    if (columns.length === 1) {
+      const { distinct, nullRows } = this.column(first);
+      return Math.min(this.rows, distinct + (nullRows > 0 ? 1 : 0));
+    }
+    const measured = this.#measured(columns);
+    const others = columns.filter((offset) => measured?.columns.has(offset) !== true);
+    const counts = others.map((offset) => Math.max(1, this.distinct([offset])));
+    if (measured !== undefined) counts.push(measured.distinct);
+    counts.sort((left, right) => right - left);
+    // Exponential backoff: columns are usually correlated, so the largest count weighs fully and each further one less.
+    return Math.min(
+      this.rows,
+      counts.reduce((all, count, i) => all * count ** (1 / 2 ** i), 1),
+    );
+  }
+
+  /** Finds the longest index prefix that consists of these columns, and returns its distinct count. */
+  #measured(
+    offsets: readonly number[],
+  ): { readonly columns: ReadonlySet<number>; readonly distinct: number } | undefined {
+    const wanted = new Map(offsets.map((offset) => [this.#table.columns[offset]?.id ?? -1, offset]));
+    let best: { columns: Set<number>; distinct: number } | undefined;
+    for (const index of this.#collected.indexes.values()) {
+      let length = 0;
+      while (length < index.columns.length && wanted.has(index.columns[length] as number)) length++;
+      if (length < 2 || length <= (best?.columns.size ?? 0)) continue;
+      const columns = new Set(index.columns.slice(0, length).map((id) => wanted.get(id) as number));
+      best = { columns, distinct: this.#grown(index.distinct[length - 1] as number) };
+    }
+    return best;
+  }
+
+  isFalse(condition: Expression): boolean {
+    return this.#known.isFalse(condition);
+  }
+
+  rowsOfLimit(values: readonly Expression[]): number | undefined {
+    return sumOfCounts(this.#known, values);
+  }
+
+  rowsInKey(offsets: readonly number[], { points, low, high }: KeyRangeSpec): number {
+    if (this.rows === 0) return 0;
+    let share = 1;
+    let before = 1;
+    for (let i = 0; i < points.length; i++) {
+      const point = points[i] as KeyRangeSpec['points'][number];
+      const column = this.column(offsets[i] as number);
+      let own = column.rowsIn(point.values) / this.rows;
+      if (point.nullSafe && point.values.some((value) => this.#known.valueOf(value) === null))
+        own += column.nullRows / this.rows;
+      const together = i === 0 ? column.distinct : this.#measured(offsets.slice(0, i + 1))?.distinct;
+      const given = together === undefined ? 0 : before / Math.max(1, together);
+      const isDependent = i > 0 && given * Math.max(1, column.distinct) > DEPENDENT;
+      share *= isDependent ? Math.min(1, Math.max(own, given * point.values.length)) : Math.min(1, own);
+      before = together ?? before * Math.max(1, column.distinct);
+    }
+    if (low !== undefined || high !== undefined) {
+      share *= this.column(offsets[points.length] as number).rowsBetween(low, high) / this.rows;
+    }
+    return Math.min(this.rows, share * this.rows);
+  }
+}
+
+class UniqueNumber implements ColumnEstimates {
+  readonly distinct: number;
+  readonly nullRows = 0;
+
+  constructor(rows: number) {
+    this.distinct = rows;
+  }
+
+  rowsEqual(): number {
+    return Math.min(1, this.distinct);
+  }
+
+  rowsIn(values: readonly Expression[]): number {
+    return Math.min(values.length, this.distinct);
+  }
+
+  rowsBetween(low: ValueBound | undefined, high: ValueBound | undefined): number {
+    return low === undefined && high === undefined ? this.distinct : this.distinct / 3;
+  }
+
+  rowsLike(): number {
+    return this.distinct * LIKE;
+  }
+}
+
+const UNEVEN = 4;
+const LIKE = 0.1;
+const WILDCARD = /[%_\\]/;
+/** Sorts after every letter in all collations. */
+const LAST_CHARACTER = '\u{10ffff}';
+/** Selectivities for bounds that are known only at execution. */
+const UNKNOWN_HALF_OPEN = 1 / 3;
+const UNKNOWN_BETWEEN = 0.1;
+
+class CollectedColumn implements ColumnEstimates {
+  readonly distinct: number;
+  readonly nullRows: number;
+  readonly #type: FieldType;
+  readonly #distribution: Distribution;
+  readonly #rows: number;
+  readonly #known: PlanValues;
+
+  constructor(type: FieldType, distribution: Distribution, distinct: number, rows: number, known: PlanValues) {
+    this.#type = type;
+    this.#distribution = distribution;
+    this.#rows = rows;
+    this.#known = known;
+    this.distinct = distinct;
+    this.nullRows = distribution.nullShare * rows;
+  }
+
+  /** Returns the ratio of the distinct count at collection time to the current one. */
+  #growth(): number {
+    return this.#distribution.distinct / Math.max(1, this.distinct);
+  }
+
+  rowsEqual(value: Expression): number {
+    return this.rowsIn([value]);
+  }
+
+  #rowsEqual(expression: Expression): number {
+    const value = this.#known.valueOf(expression);
+    const distribution = this.#distribution;
+    if (value === null) return 0;
+    const place = value === undefined ? undefined : placeOf(value, expression.type, this.#type);
+    if (place === undefined) return this.#rows * averageShare(distribution) * this.#growth();
+    if (place.kind !== 'at') return 0;
+    return this.#rows * shareOfKey(distribution, place.key, this.#growth());
+  }
+
+  rowsIn(values: readonly Expression[]): number {
+    const rows = this.#rowsIn(values);
+    if (this.#isUneven()) this.#known.remember(values, rows, () => this.#rowsIn(values));
+    return rows;
+  }
+
+  #rowsIn(values: readonly Expression[]): number {
+    let rows = 0;
+    const step = Math.ceil(values.length / MAX_WEIGHED_VALUES);
+    for (let i = 0; i < values.length; i += step)
+      rows += this.#rowsEqual(values[i]!) * Math.min(step, values.length - i);
+    return Math.min(this.#rows - this.nullRows, rows);
+  }
+
+  /** Returns true if the distribution is skewed. */
+  #isUneven(): boolean {
+    const average = averageShare(this.#distribution);
+    return this.#distribution.frequent.some(({ share }) => share > average * UNEVEN || share < average / UNEVEN);
+  }
+
+  rowsBetween(low: ValueBound | undefined, high: ValueBound | undefined): number {
+    const rows = this.#rowsBetween(low, high);
+    const values = [low, high].flatMap((bound) => (bound === undefined ? [] : [bound.value]));
+    this.#known.remember(values, rows, () => this.#rowsBetween(low, high));
+    return rows;
+  }
+
+  shareWithin(other: ColumnEstimates): number {
+    if (!(other instanceof CollectedColumn)) return 1;
+    const [own, its] = [this.#type, other.#type];
+    if (own.class !== its.class || own.unsigned !== its.unsigned || (own.class !== 'int' && own.class !== 'datetime'))
+      return 1;
+    const { frequent, bounds } = other.#distribution;
+    const ends = [frequent[0]?.key, frequent.at(-1)?.key, bounds[0], bounds.at(-1)].filter((key) => key !== undefined);
+    const [low, high] = [ends.sort()[0], ends.at(-1)];
+    if (low === undefined || high === undefined) return 1;
+    return shareBetween(this.#distribution, { key: low, behind: false }, { key: high, behind: true });
+  }
+
+  rowsLike(pattern: Expression): number {
+    const rows = this.#rowsLike(pattern);
+    this.#known.remember([pattern], rows, () => this.#rowsLike(pattern));
+    return rows;
+  }
+
+  /**
+   * Treats LIKE 'a%' as a range and a pattern without wildcards as an equality. Other patterns get a fixed selectivity.
+   */
+  #rowsLike(pattern: Expression): number {
+    const text = this.#known.valueOf(pattern);
+    if (text === null) return 0;
+    const at = typeof text === 'string' ? text.search(WILDCARD) : 0;
+    if (at < 0) return this.#rowsEqual(pattern);
+    if (at === 0 || typeof text !== 'string' || this.#type.class !== 'string') return this.#rows * LIKE;
+    const start = text.slice(0, at);
+    const [low, high] = [start, start + LAST_CHARACTER].map((value) => valueKey(value, this.#type));
+    if (low === undefined || high === undefined) return this.#rows * LIKE;
+    return this.#rows * shareBetween(this.#distribution, { key: low, behind: false }, { key: high, behind: true });
+  }
+
+  #rowsBetween(low: ValueBound | undefined, high: ValueBound | undefined): number {
+    const notNull = this.#rows - this.nullRows;
+    const from = low === undefined ? undefined : this.#limit(low, 'low');
+    const to = high === undefined ? undefined : this.#limit(high, 'high');
+    if (from === 'none' || to === 'none') return 0;
+    if (from === 'unknown' && to === 'unknown') return notNull * UNKNOWN_BETWEEN;
+    const known = shareBetween(
+      this.#distribution,
+      from === 'unknown' ? undefined : from,
+      to === 'unknown' ? undefined : to,
+    );
+    return this.#rows * known * (from === 'unknown' || to === 'unknown' ? UNKNOWN_HALF_OPEN : 1);
+  }
+
+  /** Returns undefined if the bound excludes no value. */
+  #limit({ value, open }: ValueBound, side: 'low' | 'high'): KeyLimit | 'unknown' | 'none' | undefined {
+    const known = this.#known.valueOf(value);
+    if (known === undefined) return 'unknown';
+    if (known === null) return 'none';
+    const place = placeOf(known, value.type, this.#type);
+    if (place === undefined) return 'unknown';
+    if (place.kind === 'below') return side === 'low' ? undefined : 'none';
+    if (place.kind === 'above') return side === 'high' ? undefined : 'none';
+    return { key: place.key, behind: place.kind === 'behind' || (side === 'low' ? open : !open) };
+  }
+}

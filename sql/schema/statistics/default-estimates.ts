@@ -1,0 +1,90 @@
+/** Estimates for tables that have only a row count. They use fixed selectivities that rank plans sensibly. */
+
+import type { Expression } from '../../../engine/index.ts';
+import {
+  type ColumnEstimates,
+  constantsOnly,
+  type KeyRangeSpec,
+  type PlanValues,
+  sumOfCounts,
+  type TableEstimates,
+  type ValueBound,
+} from './table-estimates.ts';
+
+const EQUAL = 0.05;
+const MOST_EQUAL = 0.5;
+const HALF_OPEN = 0.33;
+const BETWEEN = 0.1;
+const KEY_EQUAL = 0.02;
+const KEY_HALF_OPEN = 0.3;
+const KEY_BETWEEN = 0.05;
+const LIKE = 0.1;
+const ROW_BYTES = 100;
+const DISTINCT = 0.3;
+
+export class DefaultEstimates implements TableEstimates {
+  readonly rows: number;
+  readonly rowBytes = ROW_BYTES;
+  readonly isCollected = false;
+  readonly #column: ColumnEstimates;
+  readonly #known: PlanValues;
+
+  constructor(rows: number, known = constantsOnly) {
+    this.rows = rows;
+    this.#known = known;
+    this.#column = new GuessedColumn(rows);
+  }
+
+  column(): ColumnEstimates {
+    return this.#column;
+  }
+
+  distinct(): number {
+    return this.rows * DISTINCT;
+  }
+
+  isFalse(condition: Expression): boolean {
+    return this.#known.isFalse(condition);
+  }
+
+  rowsOfLimit(values: readonly Expression[]): number | undefined {
+    return sumOfCounts(this.#known, values);
+  }
+
+  rowsInKey(_offsets: readonly number[], { points, low, high }: KeyRangeSpec): number {
+    let share = 1;
+    for (const point of points) share *= Math.min(MOST_EQUAL, KEY_EQUAL * point.values.length);
+    if (low !== undefined && high !== undefined) share *= KEY_BETWEEN;
+    else if (low !== undefined || high !== undefined) share *= KEY_HALF_OPEN;
+    return this.rows * share;
+  }
+}
+
+class GuessedColumn implements ColumnEstimates {
+  readonly distinct: number;
+  readonly nullRows: number;
+  readonly #rows: number;
+
+  constructor(rows: number) {
+    this.#rows = rows;
+    this.distinct = rows * DISTINCT;
+    this.nullRows = rows * EQUAL;
+  }
+
+  rowsEqual(): number {
+    return this.#rows * EQUAL;
+  }
+
+  rowsIn(values: readonly Expression[]): number {
+    return this.#rows * Math.min(MOST_EQUAL, EQUAL * Math.max(1, values.length));
+  }
+
+  rowsLike(): number {
+    return this.#rows * LIKE;
+  }
+
+  rowsBetween(low: ValueBound | undefined, high: ValueBound | undefined): number {
+    if (low === undefined && high === undefined) return this.#rows - this.nullRows;
+    return this.#rows * (low === undefined || high === undefined ? HALF_OPEN : BETWEEN);
+  }
+}

@@ -1,0 +1,155 @@
+/**
+ * Supplies the optimizer with a statement's parameter values, and decides when the cached plan no longer fits. A plan
+ * is made with the values of the first execution. It is reused for other values as long as they give similar row
+ * estimates and the tables have not changed much.
+ */
+
+import { reportIfBug } from '../../../base/index.ts';
+import {
+  compileExpression,
+  type Datum,
+  type EvaluationContext,
+  type Expression,
+  type SqlMode,
+  type TableInfo,
+} from '../../../engine/index.ts';
+import { SessionlessEvaluation } from '../../statement/sessionless-evaluation.ts';
+import type { PlanValues } from './table-estimates.ts';
+
+/** The state of a table that a plan depends on. */
+export interface TableState {
+  readonly rows: number;
+  /** Compared by identity, because two collections may happen within the same second. */
+  readonly collection: object | undefined;
+}
+
+export interface PlanSource {
+  /** Changes whenever the results of `stateOf` may have changed. */
+  readonly epoch: number;
+  stateOf(table: TableInfo): TableState;
+}
+
+export interface PlanSettings {
+  readonly parameters: readonly Datum[] | undefined;
+  readonly sqlMode: SqlMode;
+  readonly nowMicros: number;
+}
+
+interface Question {
+  readonly rows: number;
+  again(): number;
+}
+
+/** Estimates that differ by up to this factor are assumed to lead to the same plan. */
+const SAME_SIZE = 4;
+/** Up to this many rows, the choice of plan does not matter. */
+const FEW_ROWS = 100;
+const MAX_QUESTIONS = 4;
+const MAX_SWITCHES = 32;
+
+export class StatementValues implements PlanValues {
+  readonly #source: PlanSource;
+  readonly #evaluation: SessionlessEvaluation;
+  readonly #hasParameters: boolean;
+  readonly #tables = new Map<TableInfo, TableState>();
+  /** The estimates to recheck, by the expression with the parameter that they depend on. */
+  readonly #questions = new Map<Expression, Question>();
+  readonly #switches = new Map<Expression, boolean>();
+  readonly #compiled = new Map<Expression, (row: readonly Datum[], context: EvaluationContext) => Datum>();
+  #epoch: number;
+
+  constructor(source: PlanSource, { parameters, ...settings }: PlanSettings) {
+    this.#source = source;
+    this.#epoch = source.epoch;
+    this.#hasParameters = parameters !== undefined;
+    this.#evaluation = new SessionlessEvaluation(parameters ?? [], settings);
+  }
+
+  uses(table: TableInfo): void {
+    this.#tables.set(table, this.#source.stateOf(table));
+  }
+
+  valueOf(expression: Expression): Datum | undefined {
+    if (expression.kind === 'constant') return expression.value;
+    if (!this.#isKnown(expression)) return undefined;
+    if (expression.kind === 'parameter') return this.#evaluation.parameters[expression.index] ?? null;
+    try {
+      let value = this.#compiled.get(expression);
+      if (value === undefined) {
+        value = compileExpression(expression).evaluateRow;
+        this.#compiled.set(expression, value);
+      }
+      return value(NO_ROW, this.#evaluation);
+    } catch (error) {
+      reportIfBug(error);
+      return undefined;
+    }
+  }
+
+  #isKnown(expression: Expression): boolean {
+    if (expression.kind === 'column') return false;
+    if (expression.kind === 'call') return expression.args.every((arg) => this.#isKnown(arg));
+    if (expression.kind === 'constant') return true;
+    return this.#hasParameters && expression.index < this.#evaluation.parameters.length;
+  }
+
+  remember(values: readonly Expression[], rows: number, again: () => number): void {
+    const about = values.find((value) => hasParameter(value) && this.#isKnown(value));
+    if (about === undefined) return;
+    if (this.#questions.size < MAX_QUESTIONS || this.#questions.has(about)) this.#questions.set(about, { rows, again });
+  }
+
+  isFalse(condition: Expression): boolean {
+    const isFalse = this.#isFalse(condition);
+    if (hasParameter(condition) && this.#switches.size < MAX_SWITCHES) this.#switches.set(condition, isFalse);
+    return isFalse;
+  }
+
+  #isFalse(condition: Expression): boolean {
+    const value = this.valueOf(condition);
+    return value === null || value === 0;
+  }
+
+  /** Releases the parameter values after planning, because they may be large. */
+  forget(): void {
+    this.#evaluation.parameters = [];
+  }
+
+  /** Returns true if the plan also suits these parameter values and the current state of the tables. */
+  fits(parameters: readonly Datum[]): boolean {
+    if (this.isOutdated()) return false;
+    if (this.#questions.size === 0 && this.#switches.size === 0) return true;
+    this.#evaluation.parameters = parameters;
+    try {
+      for (const [condition, wasFalse] of this.#switches) if (this.#isFalse(condition) !== wasFalse) return false;
+      for (const { rows, again } of this.#questions.values()) if (!isSameSize(rows, again())) return false;
+      return true;
+    } finally {
+      this.forget();
+    }
+  }
+
+  /** Returns true if a table has new statistics or a very different row count. */
+  isOutdated(): boolean {
+    const { epoch } = this.#source;
+    if (this.#epoch === epoch) return false;
+    for (const [table, before] of this.#tables) {
+      const { rows, collection } = this.#source.stateOf(table);
+      if (collection !== before.collection || !isSameSize(rows, before.rows)) return true;
+    }
+    this.#epoch = epoch;
+    return false;
+  }
+}
+
+const NO_ROW: readonly Datum[] = [];
+
+function isSameSize(left: number, right: number): boolean {
+  const [small, large] = left < right ? [left, right] : [right, left];
+  return large <= FEW_ROWS || large <= Math.max(small, 1) * SAME_SIZE;
+}
+
+function hasParameter(expression: Expression): boolean {
+  if (expression.kind === 'parameter') return expression.origin !== 'subquery';
+  return expression.kind === 'call' && expression.args.some(hasParameter);
+}

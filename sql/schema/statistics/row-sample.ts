@@ -1,0 +1,300 @@
+/**
+ * Samples a table's rows for statistics. A small table is read completely. From a large one, runs of adjacent rows
+ * ("pages") are chosen so that each row has the same probability.
+ *
+ * The storage cannot seek to the n-th row. For integer keys, short reads therefore first estimate how the rows are
+ * distributed over the key range, each read probing the part whose row count is least certain. The pages are then
+ * spread evenly over the estimated rows. With other keys, the table is scanned once.
+ */
+
+import {
+  bytesOfPairs,
+  type Key,
+  type KeyRange,
+  type KvPair,
+  nextKey,
+  type Random,
+  type YieldPoint,
+} from '../../../base/index.ts';
+import { PACKED_PAIRS, type Reader } from '../../../tikv-lite/index.ts';
+import { commonLength, distance, keyAlong } from './key-space.ts';
+import { keptRows, SAMPLE_BYTES, SpreadPages } from './spread-pages.ts';
+
+/** If the expected row count exceeds the sample size by this factor, no attempt is made to read the whole table. */
+const CLEARLY_MORE = 1.5;
+const PAGE_ROWS = 100;
+/** The size limit of a page, which is fetched in one read. */
+const PAGE_BYTES = 128 << 10;
+/** The page size for rows that may be many megabytes each. */
+const FEW_ROWS = 8;
+const LOOKS = 200;
+const LOOK_ROWS = 64;
+
+export interface RowSample {
+  /** Pages of adjacent rows, in key order. */
+  readonly pages: readonly (readonly KvPair[])[];
+  readonly sampledRows: number;
+  /** The table's row count, which is exact if `isWhole`. */
+  readonly rows: number;
+  readonly isWhole: boolean;
+  /** The average size of a key and its value. */
+  readonly rowBytes: number;
+}
+
+export interface Sampling {
+  readonly reader: Reader;
+  readonly range: KeyRange;
+  readonly random: Random;
+  /**
+   * True if the record keys are integers, so that the distance between two keys bounds the number of rows between them.
+   */
+  readonly hasNumbers: boolean;
+  /** Some of the rows may be many megabytes long. */
+  readonly mayBeLarge: boolean;
+  /** The sample size in rows. A smaller table is read completely. */
+  readonly wantedRows: number;
+  /** The current estimate of the table's row count. */
+  readonly expectedRows?: number | undefined;
+  /** Called between reads to yield to other work. An exception from it aborts the sampling. */
+  readonly yieldPoint: YieldPoint;
+}
+
+export async function sampleRows(sampling: Sampling): Promise<RowSample> {
+  const { wantedRows, expectedRows = 0, hasNumbers } = sampling;
+  const hasMore = hasNumbers && expectedRows > wantedRows * CLEARLY_MORE;
+  const pages: (readonly KvPair[])[] = [];
+  let rows = 0;
+  let bytes = 0;
+  let start: Key = sampling.range.start;
+  while (rows < wantedRows && bytes < SAMPLE_BYTES) {
+    const page = await readPage(sampling, start, pageRows(rows, bytes));
+    const last = page.at(-1);
+    if (last === undefined) return { pages, sampledRows: rows, rows, isWhole: true, rowBytes: average(bytes, rows) };
+    pages.push(keptRows(page));
+    rows += page.length;
+    bytes += bytesOfPairs(page);
+    start = nextKey(last.key);
+    if (hasMore) break;
+  }
+  if (hasNumbers) return samplePlaces(sampling, average(bytes, rows));
+  return samplePass(sampling, { pages, rows, bytes, start });
+}
+
+function average(bytes: number, rows: number): number {
+  return rows === 0 ? 0 : bytes / rows;
+}
+
+/** Returns the size of the next page. The first is short because the row size is still unknown. */
+function pageRows(rows: number, bytes: number): number {
+  return rows === 0 ? 8 : Math.max(1, Math.min(PAGE_ROWS, Math.floor(PAGE_BYTES / average(bytes, rows))));
+}
+
+async function readPage(
+  { reader, range, yieldPoint, mayBeLarge }: Sampling,
+  start: Key,
+  wantedRows: number,
+): Promise<readonly KvPair[]> {
+  await yieldPoint();
+  const maxRows = mayBeLarge ? Math.min(FEW_ROWS, wantedRows) : wantedRows;
+  const scanner = reader.scan({ start, end: range.end }, { limit: maxRows });
+  try {
+    return await scanner.next(maxRows);
+  } finally {
+    scanner.close();
+  }
+}
+
+/* ------------------------------------------------------------------ large tables with non-integer keys */
+
+interface Begun {
+  readonly pages: (readonly KvPair[])[];
+  readonly rows: number;
+  readonly bytes: number;
+  readonly start: Key;
+}
+
+/** Scans to the end. It keeps every second, then every fourth page and so on, to bound the sample size. */
+async function samplePass(sampling: Sampling, { pages, rows, bytes, start }: Begun): Promise<RowSample> {
+  const { reader, range, yieldPoint, mayBeLarge, wantedRows } = sampling;
+  const perPage = pageRows(rows, bytes);
+  const spread = new SpreadPages(pages, { rows, bytes }, { rows: wantedRows, perPage });
+  const scanner = reader.scan({ start, end: range.end }, {});
+  try {
+    for (;;) {
+      await yieldPoint();
+      const packed = mayBeLarge ? undefined : await scanner.nextPacked?.(PACKED_PAIRS);
+      if (packed !== undefined) {
+        spread.addPacked(packed);
+        packed.release?.();
+        continue;
+      }
+      const page = await scanner.next(mayBeLarge ? Math.min(FEW_ROWS, perPage) : perPage);
+      if (page.length === 0) break;
+      spread.add(page);
+    }
+  } finally {
+    scanner.close();
+  }
+  const sampledRows = spread.pages.reduce((sum, page) => sum + page.length, 0);
+  const rowBytes = average(spread.bytes, spread.rows);
+  return { pages: spread.pages, sampledRows, rows: spread.rows, isWhole: false, rowBytes };
+}
+
+/* ------------------------------------------------------------------ large tables with integer keys */
+
+/** A key range that has not been probed, with the row density at each end. */
+interface Gap {
+  readonly from: Key;
+  readonly to: Key;
+  readonly densities: readonly [low: number, high: number];
+}
+
+/** A key range that was read, and its number of rows. */
+interface Look {
+  readonly from: Key;
+  readonly to: Key;
+  readonly rows: number;
+}
+
+async function samplePlaces(sampling: Sampling, rowBytes: number): Promise<RowSample> {
+  const keySpace = new KeySpace(sampling);
+  await keySpace.explore();
+  const { rows } = keySpace;
+  const most = sampling.mayBeLarge ? FEW_ROWS : PAGE_ROWS;
+  const perPage = Math.max(1, Math.min(most, Math.floor(PAGE_BYTES / Math.max(1, rowBytes))));
+  const budget = Math.min(sampling.wantedRows, SAMPLE_BYTES / Math.max(1, rowBytes));
+  const count = Math.max(1, Math.floor(budget / perPage));
+  const pages: (readonly KvPair[])[] = [];
+  let sampledRows = 0;
+  let bytes = 0;
+  let end: Key | undefined;
+  const take = (page: readonly KvPair[]): void => {
+    if (page.length === 0) return;
+    pages.push(keptRows(page));
+    sampledRows += page.length;
+    bytes += bytesOfPairs(page);
+    end = page.at(-1)?.key;
+  };
+  // Stratified sampling: one random position in each equal slice of the rows. The first and last rows are always
+  // included.
+  for (let i = 0; i < count; i++) {
+    const place = i === 0 ? sampling.range.start : keySpace.keyOfRow(((i + sampling.random.float()) / count) * rows);
+    take(await readPage(sampling, end !== undefined && place <= end ? nextKey(end) : place, perPage));
+  }
+  take(keySpace.tail.filter(({ key }) => end === undefined || key > end));
+  return {
+    pages,
+    sampledRows,
+    rows: Math.max(rows, sampledRows),
+    isWhole: false,
+    rowBytes: average(bytes, sampledRows),
+  };
+}
+
+/** Estimates the density of keys in a range by probing it. */
+class KeySpace {
+  readonly #sampling: Sampling;
+  #origin = 0;
+  /** The distance between the keys of two consecutive integers. */
+  #step = 1;
+  readonly #looks: Look[] = [];
+  readonly #gaps: Gap[] = [];
+  /** The last rows. */
+  tail: readonly KvPair[] = [];
+  /** In key order. */
+  #parts: readonly Look[] | undefined;
+
+  constructor(sampling: Sampling) {
+    this.#sampling = sampling;
+  }
+
+  async explore(): Promise<void> {
+    const { range, reader, mayBeLarge } = this.#sampling;
+    const head = await readPage(this.#sampling, range.start, LOOK_ROWS);
+    const lookRows = mayBeLarge ? FEW_ROWS : LOOK_ROWS;
+    const scanner = reader.scan(range, { reverse: true, limit: lookRows });
+    const tail = [...(await scanner.next(lookRows))].reverse();
+    scanner.close();
+    this.tail = tail;
+    const [first, last] = [head[0], tail.at(-1)];
+    if (first === undefined || last === undefined) return;
+    this.#origin = commonLength(first.key, last.key);
+    this.#step = 256 ** (this.#origin - first.key.length);
+    const start: Look = { from: first.key, to: (head.at(-1) as KvPair).key, rows: head.length };
+    const end: Look = { from: (tail[0] as KvPair).key, to: last.key, rows: tail.length };
+    this.#looks.push(start, end);
+    this.#gaps.push({ from: start.to, to: end.from, densities: [this.#density(start), this.#density(end)] });
+    for (let i = 0; i < LOOKS; i++) {
+      const widest = this.#mostDoubtful();
+      if (widest === undefined) return;
+      await this.#lookInto(widest);
+    }
+  }
+
+  /**
+   * Returns the rows per unit of distance. The last of n rows is n − 1 steps from the first, plus half a step if the
+   * probe started before the first. A probe may cover no distance, so the result is capped at one row per integer.
+   */
+  #density({ from, to, rows }: Look, before = 0): number {
+    const covered = Math.max(this.#step, distance(from, to, this.#origin));
+    return Math.min(Math.max(rows - 1 + before, rows / 2) / covered, 1 / this.#step);
+  }
+
+  #rowsIn({ from, to, densities: [low, high] }: Gap): number {
+    return (distance(from, to, this.#origin) * (low + high)) / 2;
+  }
+
+  /** Returns the most uncertain gap: a wide one whose ends differ most in density. */
+  #mostDoubtful(): number | undefined {
+    let best: number | undefined;
+    let most = 0;
+    this.#gaps.forEach((gap, i) => {
+      const [low, high] = gap.densities;
+      const doubt = distance(gap.from, gap.to, this.#origin) * (Math.abs(low - high) + (low + high) / 8);
+      if (doubt <= most) return;
+      best = i;
+      most = doubt;
+    });
+    return best;
+  }
+
+  async #lookInto(at: number): Promise<void> {
+    const gap = this.#gaps[at] as Gap;
+    const [low, high] = gap.densities;
+    const middle = keyAlong(gap.from, gap.to, 0.25 + this.#sampling.random.float() / 2);
+    if (middle <= gap.from) {
+      this.#gaps.splice(at, 1);
+      return;
+    }
+    const page = await readPage(this.#sampling, middle, LOOK_ROWS);
+    const inside = page.filter(({ key }) => key < gap.to);
+    // If the page extends beyond the gap, it covers the gap's whole upper part.
+    const isEnd = inside.length < page.length || page.length === 0;
+    const to = isEnd ? gap.to : (inside.at(-1) as KvPair).key;
+    const look: Look = { from: middle, to, rows: inside.length };
+    const density = this.#density(look, 0.5);
+    this.#looks.push(look);
+    const before: Gap = { from: gap.from, to: middle, densities: [low, density] };
+    const behind: Gap = { from: to, to: gap.to, densities: [density, high] };
+    this.#gaps.splice(at, 1, before, ...(isEnd ? [] : [behind]));
+  }
+
+  get rows(): number {
+    const seen = this.#looks.reduce((sum, { rows }) => sum + rows, 0);
+    return Math.round(this.#gaps.reduce((sum, gap) => sum + this.#rowsIn(gap), seen));
+  }
+
+  /** Returns the approximate key of the n-th row. */
+  keyOfRow(n: number): Key {
+    this.#parts ??= [
+      ...this.#looks,
+      ...this.#gaps.map((gap): Look => ({ from: gap.from, to: gap.to, rows: this.#rowsIn(gap) })),
+    ].sort((left, right) => (left.from < right.from ? -1 : left.from > right.from ? 1 : 0));
+    let passed = 0;
+    for (const { from, to, rows } of this.#parts) {
+      if (passed + rows >= n) return keyAlong(from, to, rows === 0 ? 0 : (n - passed) / rows);
+      passed += rows;
+    }
+    return this.#sampling.range.start;
+  }
+}

@@ -1,0 +1,600 @@
+/**
+ * Maintains the statistics of all tables. Writes update the row counts, and statistics are collected again in the
+ * background once a tenth of a table's rows have changed. Both are stored in the KV store, so they survive a restart
+ * and other gateways see them. A single server without writes does no work here.
+ */
+
+import {
+  defined,
+  type Env,
+  type Priority,
+  pause,
+  reportIfBug,
+  Task,
+  type TimerHandle,
+  type Ts,
+  type ValueOrPromise,
+} from '../../../base/index.ts';
+import { type Datum, identityOf, isOrderedIndex, type SqlMode, type TableInfo } from '../../../engine/index.ts';
+import { TransactionError } from '../../../tikv-lite/index.ts';
+import type { Catalog } from '../catalog/catalog.ts';
+import { collectedKey, tableCountKey, tableCounts } from '../catalog/meta-keys.ts';
+import { inTransaction } from '../catalog/metadata-transaction.ts';
+import { collectTable } from './collect-table.ts';
+import { newCollectedCache } from './collected-cache.ts';
+import { CollectedEstimates } from './collected-estimates.ts';
+import { type CollectedTable, decodeCollected, encodeCollected, keyTypeOf } from './collected-table.ts';
+import { DefaultEstimates } from './default-estimates.ts';
+import { StatementValues, type TableState } from './plan-values.ts';
+import { decodeCount, encodeCount, type TableCount } from './table-count.ts';
+import { constantsOnly, type PlanValues, type TableEstimates } from './table-estimates.ts';
+import { summarize, summaryOf, type TableSummary } from './table-summary.ts';
+import { validateCollected, validateCount } from './valid-statistics.ts';
+
+/** The row count assumed for a table that was never counted. */
+const UNKNOWN_ROWS = 1_000;
+/** The fraction of changed rows that triggers a new collection. */
+const CHANGED_SHARE = 0.1;
+/** The delay of the first round after startup or after the first change. */
+const FIRST_ROUND_MS = 3_000;
+/** The interval between rounds while there are changes. */
+const ROUND_MS = 10_000;
+/** The minimum interval between two automatic collections of a table. */
+const RENEWAL_SECONDS = 10;
+/** The interval is also at least this multiple of the last collection's work time, however fast the table grows. */
+const RENEWAL_SHARE = 50;
+/**
+ * A table that changes by this fraction during a short observation is being loaded, so its statistics would soon be
+ * stale.
+ */
+const FILLING_SHARE = 0.01;
+const LOOKS = 10;
+const LOOK_MS = 50;
+/** The longest time that a collection is postponed during a load. */
+const FILLING_SECONDS = 60;
+/**
+ * Rows are counted before they are committed, so a collection during a long transaction would erase them from the count.
+ * If this fraction of the table has changed, it waits for the transactions that write the table, up to the given time.
+ */
+const UNCOMMITTED_SHARE = 0.5;
+const UNCOMMITTED_SECONDS = 3_600;
+const CLAIM_SECONDS = 300;
+/** Sample sizes. Background collections use the smaller one, because a larger sample would slow down writers. */
+const ANALYZED_ROWS = 30_000;
+const WATCHED_ROWS = 10_000;
+const PAGE = 256;
+
+export interface KeeperOptions {
+  readonly env: Env;
+  readonly catalog: Catalog;
+  /** True if other gateways also update the counts. */
+  readonly isShared: boolean;
+}
+
+type LastCollection = Pick<TableCount, 'collected' | 'summary'>;
+
+interface PlanRequest {
+  readonly parameterValues?: readonly Datum[] | undefined;
+  readonly sqlMode: SqlMode;
+}
+
+interface CollectingRules {
+  readonly priority: Priority;
+  readonly wantedRows: number;
+  checkInterrupted(): void;
+  readonly histograms?: ReadonlyMap<number, number> | undefined;
+}
+
+export class StatisticsManager {
+  readonly #options: KeeperOptions;
+  readonly #cache = newCollectedCache();
+  /** The stored counts, by table id. */
+  readonly #counts = new Map<number, TableCount>();
+  /** By identity. */
+  readonly #collected = new Map<number, LastCollection>();
+  /** The work time of each table's last collection. */
+  readonly #workMs = new Map<number, number>();
+  /** Tables that may need new statistics. */
+  readonly #suspects = new Set<number>();
+  /** When a table's collection was first postponed because of a load. */
+  readonly #fillingSince = new Map<number, number>();
+  #timer: TimerHandle | undefined;
+  #dueMs = Number.POSITIVE_INFINITY;
+  #isAtWork = false;
+  /** True if something has changed since the current round began. */
+  #isWanted = false;
+  #isClosed = false;
+  /** Undefined until `start`. */
+  #isAutomatic: (() => boolean) | undefined;
+  #epoch = 0;
+  #work: Promise<void> = Promise.resolve();
+
+  private constructor(options: KeeperOptions) {
+    this.#options = options;
+  }
+
+  /** Reads the row counts. Tables without one are counted soon after `start`. */
+  static async open(options: KeeperOptions): Promise<StatisticsManager> {
+    const keeper = new StatisticsManager(options);
+    const { statistics } = options.catalog;
+    await keeper.reload();
+    statistics.onChange = () => keeper.#plan(FIRST_ROUND_MS);
+    return keeper;
+  }
+
+  /** Starts the background rounds. `isAutomatic` returns innodb_stats_auto_recalc. */
+  start(isAutomatic: () => boolean): void {
+    this.#isAutomatic = isAutomatic;
+    this.#planFirstRound();
+  }
+
+  /** Reloads the counts, for tables that were not written through this server. */
+  async reload(): Promise<void> {
+    const { catalog, isShared } = this.#options;
+    const { statistics } = catalog;
+    await this.#readCounts();
+    statistics.knowsAll = !isShared;
+    for (const table of storedTables(catalog)) {
+      const count = this.#counts.get(table.id);
+      if (count?.rows === undefined) statistics.load(table.id, undefined, 0);
+      const isDoubtful = count?.rows === undefined || (count.open === true && !isShared);
+      if (isDoubtful || isOutdated(count.rows ?? 0, count.changed)) this.#suspects.add(table.id);
+    }
+    this.#epoch++;
+    this.#planFirstRound();
+  }
+
+  #planFirstRound(): void {
+    if (this.#suspects.size > 0) this.#plan(FIRST_ROUND_MS);
+    else if (this.#options.isShared) this.#plan(ROUND_MS);
+  }
+
+  /* ------------------------------------------------------------------ estimates */
+
+  /** Changes whenever cached plans may have become outdated. */
+  get epoch(): number {
+    return this.#epoch;
+  }
+
+  stateOf(table: TableInfo): TableState {
+    const rows = this.#options.catalog.statistics.rows(table.id) ?? UNKNOWN_ROWS;
+    const identity = identityOf(table);
+    // Statistics that are still loading do not count, because the plan did not use them.
+    return { rows, collection: this.#cache.entries.has(identity) ? this.#collected.get(identity) : undefined };
+  }
+
+  /** Returns the values for planning one statement. */
+  valuesOf({ parameterValues, sqlMode }: PlanRequest): StatementValues {
+    const nowMicros = this.#options.env.clock.nowMicros();
+    return new StatementValues(this, { parameters: parameterValues, sqlMode, nowMicros });
+  }
+
+  /** Returns the estimates for a table. `known` provides the values of the statement's expressions. */
+  figures(table: TableInfo, known: PlanValues = constantsOnly): TableEstimates {
+    const rows = this.#options.catalog.statistics.rows(table.id);
+    const collected = this.collected(table);
+    if (collected === undefined) return new DefaultEstimates(rows ?? UNKNOWN_ROWS, known);
+    return new CollectedEstimates(table, collected, rows ?? collected.rows, known);
+  }
+
+  /** Schedules a collection if an index is newer than the statistics. */
+  #lookForNewIndexes(table: TableInfo): void {
+    const indexes = this.#collected.get(identityOf(table))?.summary?.indexes;
+    if (indexes === undefined || this.#suspects.has(table.id)) return;
+    for (const { id, state } of table.indexes.filter(isOrderedIndex)) {
+      if (state !== 'public' || indexes[id] !== undefined) continue;
+      this.#collectSoon(table.id);
+      return;
+    }
+  }
+
+  /** Returns undefined if nothing was collected, or if the statistics are still loading from a remote store. */
+  collected(table: TableInfo): CollectedTable | undefined {
+    const identity = identityOf(table);
+    this.#lookForNewIndexes(table);
+    if (!this.#collected.has(identity)) return undefined;
+    const known = this.#cache.get(identity);
+    if (known !== undefined) return known;
+    let value: ValueOrPromise<Uint8Array | undefined>;
+    try {
+      value = this.#options.catalog.storage.getLatest(collectedKey(identity));
+    } catch (error) {
+      reportIfBug(error);
+      return undefined;
+    }
+    if (value instanceof Promise) {
+      value.then((late) => {
+        this.#keep(table, late);
+        this.#epoch++;
+      }, reportIfBug);
+      return undefined;
+    }
+    return this.#keep(table, value);
+  }
+
+  #keep(table: TableInfo, stored: Uint8Array | undefined): CollectedTable | undefined {
+    const identity = identityOf(table);
+    const decoded = stored === undefined ? undefined : decodeCollected(stored);
+    if (decoded === undefined) {
+      this.#collected.delete(identity);
+      return undefined;
+    }
+    const { value, wasRepaired } = validateCollected(decoded);
+    if (wasRepaired) this.#collectSoon(table.id);
+    this.#cache.set(identity, value);
+    return value;
+  }
+
+  #collectSoon(tableId: number): void {
+    this.#suspects.add(tableId);
+    this.#plan(FIRST_ROUND_MS);
+  }
+
+  /** Returns the statistics that users see. */
+  summary(table: TableInfo): TableSummary {
+    this.#lookForNewIndexes(table);
+    const last = this.#collected.get(identityOf(table));
+    const rows = this.#options.catalog.statistics.rows(table.id) ?? last?.summary?.rows ?? 0;
+    return summarize(table, rows, last?.summary, last?.collected ?? 0);
+  }
+
+  /* ------------------------------------------------------------------ collections */
+
+  /** Runs ANALYZE TABLE. For UPDATE HISTOGRAM, `histograms` has the bucket counts by column id. */
+  analyze(table: TableInfo, checkInterrupted: () => void, histograms?: ReadonlyMap<number, number>): Promise<void> {
+    return this.#collect(table, { priority: 'normal', wantedRows: ANALYZED_ROWS, checkInterrupted, histograms });
+  }
+
+  /** Returns the ids of the columns that had a histogram. */
+  async dropHistograms(table: TableInfo, columnIds: readonly number[]): Promise<ReadonlySet<number>> {
+    const collected = await this.#loaded(table);
+    const there = await this.histograms(table);
+    const dropped = new Set(columnIds.filter((id) => there.has(id)));
+    if (collected === undefined || dropped.size === 0) return dropped;
+    const columns = new Map(collected.columns);
+    for (const id of dropped) {
+      const { type, distribution } = defined(columns.get(id), 'it has a histogram');
+      columns.set(id, { type, distribution });
+    }
+    await this.save(table, { ...collected, columns });
+    return dropped;
+  }
+
+  /** Returns the histograms as JSON text, by column id. */
+  async histograms(table: TableInfo): Promise<ReadonlyMap<number, string>> {
+    const found = new Map<number, string>();
+    if (this.#collected.get(identityOf(table))?.summary?.hasHistograms !== true) return found;
+    const collected = await this.#loaded(table);
+    for (const { id, type } of table.columns) {
+      const column = collected?.columns.get(id);
+      if (column?.histogram !== undefined && column.type === keyTypeOf(type)) found.set(id, column.histogram);
+    }
+    return found;
+  }
+
+  async #loaded(table: TableInfo): Promise<CollectedTable | undefined> {
+    const known = this.collected(table);
+    const identity = identityOf(table);
+    if (known !== undefined || !this.#collected.has(identity)) return known;
+    return this.#keep(table, await this.#options.catalog.storage.getLatest(collectedKey(identity)));
+  }
+
+  async #collect(table: TableInfo, rules: CollectingRules): Promise<void> {
+    const { priority, wantedRows, checkInterrupted, histograms } = rules;
+    const { env, catalog } = this.#options;
+    const { storage, statistics } = catalog;
+    const counted = statistics.rows(table.id);
+    const mark = statistics.mark(table.id);
+    const snapshot = storage.snapshot(await storage.currentTs());
+    const release = snapshot.hold();
+    const task = new Task(env, { priority, checkKilled: checkInterrupted });
+    try {
+      const fresh = await collectTable(table, {
+        reader: snapshot,
+        random: env.random,
+        nowMicros: env.clock.nowMicros(),
+        wantedRows,
+        expectedRows: counted,
+        histograms,
+        yieldPoint: task.yieldPoint(),
+      });
+      const counts = validateCollected({ ...fresh, rows: trueRows(fresh, counted) }).value;
+      const collected = withHistograms(counts, await this.#loaded(table), table);
+      statistics.recounted(table.id, collected.rows, mark);
+      await this.save(table, collected);
+      this.#workMs.set(table.id, task.workMs);
+    } finally {
+      release();
+    }
+  }
+
+  /** Stores a table's statistics and its row count. */
+  async save(table: TableInfo, statistics: CollectedTable): Promise<void> {
+    const { catalog } = this.#options;
+    const collected = validateCollected(statistics).value;
+    const identity = identityOf(table);
+    const count: TableCount = {
+      table: table.id,
+      identity,
+      rows: catalog.statistics.rows(table.id),
+      changed: catalog.statistics.changes(table.id),
+      collected: collected.atSeconds,
+      summary: summaryOf(collected),
+    };
+    await inTransaction(catalog.storage, (transaction) => {
+      transaction.put(collectedKey(identity), encodeCollected(collected));
+      transaction.put(tableCountKey(table.id), encodeCount(count));
+    });
+    this.#counts.set(table.id, count);
+    this.#collected.set(identity, count);
+    this.#cache.set(identity, collected);
+    this.#epoch++;
+  }
+
+  /**
+   * Gives a table that FLASHBACK has brought back the row count and the statistics that it had at `ts`, under `identity`.
+   * If they cannot be read or stored, the next collection replaces them.
+   */
+  async recover(
+    table: TableInfo,
+    { ts, identity, rows }: { readonly ts: Ts; readonly identity: number; readonly rows?: number | undefined },
+  ): Promise<void> {
+    const { storage, statistics } = this.#options.catalog;
+    statistics.forget(table.id);
+    statistics.load(table.id, rows, 0);
+    try {
+      const stored = await storage.snapshot(ts).get(collectedKey(identity));
+      const collected = stored && decodeCollected(stored);
+      if (collected !== undefined) return await this.save(table, collected);
+    } catch (error) {
+      if (!(error instanceof TransactionError)) throw error;
+    }
+    this.#collectSoon(table.id);
+  }
+
+  /* ------------------------------------------------------------------ rounds */
+
+  /** Schedules the next round within `delayMs`. If a round is running, the next one is scheduled when it ends. */
+  #plan(delayMs: number): void {
+    if (this.#isAtWork) {
+      this.#isWanted = true;
+      return;
+    }
+    const { clock, timers } = this.#options.env;
+    const dueMs = clock.monotonicMs() + delayMs;
+    if (this.#isClosed || this.#isAutomatic === undefined || dueMs >= this.#dueMs) return;
+    this.#timer?.cancel();
+    this.#dueMs = dueMs;
+    this.#timer = timers.after(delayMs, () => {
+      this.#dueMs = Number.POSITIVE_INFINITY;
+      this.#work = this.#runRound();
+    });
+  }
+
+  /** After a failure, the next round retries. */
+  async #runRound(): Promise<void> {
+    this.#isAtWork = true;
+    this.#isWanted = false;
+    try {
+      await this.#round();
+    } catch (error) {
+      reportIfBug(error);
+      this.#isWanted = true;
+    }
+    this.#isAtWork = false;
+    if (this.#isWanted) this.#plan(ROUND_MS);
+  }
+
+  async #round(): Promise<void> {
+    const { isShared } = this.#options;
+    if (isShared) await this.#readCounts();
+    const hadChanges = await this.#writeCounts(true);
+    await this.#forgetDropped();
+    await this.#renew();
+    if (hadChanges || isShared || this.#suspects.size > 0)
+      this.#plan(this.#options.env.timers.coalesce?.(ROUND_MS) ?? ROUND_MS);
+  }
+
+  async #readCounts(): Promise<void> {
+    const { storage, statistics } = this.#options.catalog;
+    const scanner = storage.snapshot(await storage.currentTs()).scan(tableCounts, {});
+    try {
+      for (;;) {
+        const page = await scanner.next(PAGE);
+        if (page.length === 0) return;
+        for (const { value } of page) {
+          const { value: count, wasRepaired } = validateCount(decodeCount(value));
+          if (wasRepaired) this.#suspects.add(count.table);
+          this.#counts.set(count.table, count);
+          statistics.load(count.table, count.rows, count.changed);
+          if (count.collected <= (this.#collected.get(count.identity)?.collected ?? 0)) continue;
+          this.#collected.set(count.identity, count);
+          this.#cache.delete(count.identity);
+        }
+      }
+    } finally {
+      scanner.close();
+    }
+  }
+
+  /** Stores the changed counts and returns true if there were any. `isOpen` means that more changes may follow. */
+  async #writeCounts(isOpen: boolean): Promise<boolean> {
+    const { catalog, isShared } = this.#options;
+    const changes = new Map(catalog.statistics.takeChanges());
+    const same = { rows: 0, changed: 0 };
+    for (const [id, { open }] of this.#counts) if (!isOpen && open === true && !changes.has(id)) changes.set(id, same);
+    // A table that got a new key range keeps its statistics, so store a count under the new id.
+    for (const { id, identity } of storedTables(catalog)) {
+      if (identity !== undefined && this.#collected.has(identity) && !this.#counts.has(id) && !changes.has(id))
+        changes.set(id, same);
+    }
+    if (changes.size === 0) return false;
+    const written: TableCount[] = [];
+    await inTransaction(catalog.storage, async (transaction) => {
+      written.length = 0;
+      for (const [id, { rows, changed }] of changes) {
+        const table = catalog.snapshot().tableById(id);
+        if (table === undefined) continue;
+        const value = isShared ? await transaction.get(tableCountKey(id)) : undefined;
+        const before = value === undefined ? this.#counts.get(id) : validateCount(decodeCount(value)).value;
+        const last = this.#collected.get(identityOf(table));
+        const count: TableCount = {
+          table: id,
+          identity: identityOf(table),
+          rows: isShared && before?.rows !== undefined ? before.rows + rows : catalog.statistics.rows(id),
+          changed: isShared ? (before?.changed ?? 0) + changed : catalog.statistics.changes(id),
+          collected: last?.collected ?? 0,
+          summary: last?.summary,
+          claimed: before?.claimed,
+          open: isOpen,
+        };
+        transaction.put(tableCountKey(id), encodeCount(count));
+        written.push(count);
+      }
+    });
+    this.#epoch++;
+    for (const count of written) {
+      this.#counts.set(count.table, count);
+      if (isOutdated(count.rows ?? 0, count.changed)) this.#suspects.add(count.table);
+    }
+    return written.length > 0;
+  }
+
+  /** Deletes the counts and statistics of dropped tables. */
+  async #forgetDropped(): Promise<void> {
+    const { catalog } = this.#options;
+    const tables = new Set<number>();
+    const identities = new Set<number>();
+    for (const table of storedTables(catalog)) {
+      tables.add(table.id);
+      identities.add(identityOf(table));
+    }
+    const gone = [...this.#counts.values()].filter(({ table }) => !tables.has(table) && this.#wasThere(table));
+    if (gone.length === 0) return;
+    await inTransaction(catalog.storage, (transaction) => {
+      for (const { table, identity } of gone) {
+        transaction.delete(tableCountKey(table));
+        if (!identities.has(identity)) transaction.delete(collectedKey(identity));
+      }
+    });
+    for (const { table, identity } of gone) {
+      this.#counts.delete(table);
+      catalog.statistics.forget(table);
+      this.#suspects.delete(table);
+      this.#workMs.delete(table);
+      this.#fillingSince.delete(table);
+      if (identities.has(identity)) continue;
+      this.#collected.delete(identity);
+      this.#cache.delete(identity);
+    }
+  }
+
+  /**
+   * Ids are allocated in order, so an id above all known ones may belong to a table that this gateway has not seen yet.
+   */
+  #wasThere(tableId: number): boolean {
+    if (!this.#options.isShared) return true;
+    for (const { id } of storedTables(this.#options.catalog)) if (id > tableId) return true;
+    return false;
+  }
+
+  async #renew(): Promise<void> {
+    const { env, catalog } = this.#options;
+    for (const tableId of [...this.#suspects]) {
+      if (this.#isClosed || this.#isAutomatic?.() !== true) return;
+      const table = catalog.snapshot().tableById(tableId);
+      const nowSeconds = env.clock.nowMs() / 1000;
+      const quietSeconds = Math.max(RENEWAL_SECONDS, ((this.#workMs.get(tableId) ?? 0) * RENEWAL_SHARE) / 1000);
+      const isFresh = nowSeconds - (this.#counts.get(tableId)?.collected ?? 0) < quietSeconds;
+      if (table !== undefined && isFresh) continue;
+      if (table !== undefined && (await this.#isFilling(tableId, nowSeconds))) continue;
+      this.#suspects.delete(tableId);
+      if (table === undefined || !(await this.#claim(table, nowSeconds))) continue;
+      await this.#collect(table, {
+        priority: 'background',
+        wantedRows: WATCHED_ROWS,
+        checkInterrupted: () => this.#checkOpen(),
+      });
+    }
+  }
+
+  /** Returns true if the table is being loaded. A collection would then slow down the writers and be stale at once. */
+  async #isFilling(tableId: number, nowSeconds: number): Promise<boolean> {
+    const { env, catalog } = this.#options;
+    const since = this.#fillingSince.get(tableId) ?? nowSeconds;
+    const before = catalog.statistics.changes(tableId);
+    const writers = catalog.metadataLocks.writersOf(tableId);
+    for (let look = 0; look < LOOKS && !this.#isClosed; look++) await pause(env.timers, LOOK_MS);
+    const rows = catalog.statistics.rows(tableId) ?? 0;
+    const changed = catalog.statistics.changes(tableId) - before;
+    const isGrowing = changed > 0 && changed > rows * FILLING_SHARE && nowSeconds - since < FILLING_SECONDS;
+    const isUncommitted =
+      before > rows * UNCOMMITTED_SHARE &&
+      nowSeconds - since < UNCOMMITTED_SECONDS &&
+      writers.some((writer) => catalog.metadataLocks.holds(writer, tableId));
+    const isFilling = isGrowing || isUncommitted;
+    if (isFilling) this.#fillingSince.set(tableId, since);
+    else this.#fillingSince.delete(tableId);
+    return isFilling;
+  }
+
+  /** Claims the collection, so that only one gateway runs it. */
+  async #claim(table: TableInfo, nowSeconds: number): Promise<boolean> {
+    const { catalog, isShared } = this.#options;
+    if (!isShared) return true;
+    let isMine = false;
+    await inTransaction(catalog.storage, async (transaction) => {
+      const value = await transaction.get(tableCountKey(table.id));
+      const count: TableCount =
+        value === undefined
+          ? { table: table.id, identity: identityOf(table), changed: 0, collected: 0 }
+          : validateCount(decodeCount(value)).value;
+      isMine = (count.claimed ?? 0) < nowSeconds && nowSeconds - count.collected >= RENEWAL_SECONDS;
+      if (!isMine) return;
+      transaction.put(tableCountKey(table.id), encodeCount({ ...count, claimed: nowSeconds + CLAIM_SECONDS }));
+    });
+    return isMine;
+  }
+
+  #checkOpen(): void {
+    if (this.#isClosed) throw new Error('the server is closing');
+  }
+
+  /** Aborts a running collection and stores the counts. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#timer?.cancel();
+    this.#options.catalog.statistics.onChange = undefined;
+    await this.#work;
+    // If this fails, the tables are counted again after the next start.
+    await this.#writeCounts(false).catch(reportIfBug);
+  }
+}
+
+function isOutdated(rows: number, changed: number): boolean {
+  return changed > 0 && changed > rows * CHANGED_SHARE;
+}
+
+function* storedTables(catalog: Catalog): Generator<TableInfo> {
+  for (const { tables } of catalog.snapshot().databases.values()) {
+    for (const table of tables.values()) if (table.view === undefined) yield table;
+  }
+}
+
+/** Prefers the running count unless it is far from the sample's estimate, which is only accurate to a few percent. */
+function trueRows({ rows, sampledRows }: CollectedTable, counted: number | undefined): number {
+  const isWhole = sampledRows === rows;
+  return isWhole || counted === undefined || Math.abs(counted - rows) > rows * CHANGED_SHARE ? rows : counted;
+}
+
+/** Carries over the users' histograms for columns whose type has not changed. */
+function withHistograms(fresh: CollectedTable, before: CollectedTable | undefined, table: TableInfo): CollectedTable {
+  if (before === undefined) return fresh;
+  const columns = new Map(fresh.columns);
+  for (const { id } of table.columns) {
+    const [column, old] = [columns.get(id), before.columns.get(id)];
+    if (column === undefined || old?.histogram === undefined || old.type !== column.type) continue;
+    columns.set(id, { histogram: old.histogram, ...column });
+  }
+  return { ...fresh, columns };
+}

@@ -1,0 +1,383 @@
+/**
+ * Foreign key checks for one table. It verifies that a child row has a parent, and finds the children of a parent row
+ * that is deleted or changes its key. The children's `RowChanger` applies the referential action. Nothing is checked
+ * while foreign_key_checks is off. A parent gets a shared lock, and the search for children locks its range. TiKV
+ * has neither kind of lock, so there the commit checks that the parent still exists, and that no child has been added.
+ */
+
+import type { KvPair } from '../../../base/index.ts';
+import {
+  defined,
+  type Key,
+  type KeyRange,
+  nextKey,
+  prefixRange,
+  type Ts,
+  type ValueOrPromise,
+} from '../../../base/index.ts';
+import type { Handle } from '../../../engine/index.ts';
+import {
+  type Datum,
+  encodeHandleValues,
+  type ForeignKeyInfo,
+  type IndexInfo,
+  isOrderedIndex,
+  type SqlError,
+  sqlErrors,
+  type TableInfo,
+} from '../../../engine/index.ts';
+import type { CatalogSnapshot, ReferencingKey } from '../catalog/catalog-snapshot.ts';
+import { LockingReader } from './locking-reader.ts';
+import { isSameValue, type StoredRow } from './stored-row.ts';
+import { tableCodec } from './table-codec.ts';
+import { TableWriter } from './table-writer.ts';
+import type { WriteSession } from './write-session.ts';
+
+const SCAN_PAGE = 256;
+
+/** A foreign key of the table, with the columns that it compares. */
+interface ParentKey {
+  readonly foreignKey: ForeignKeyInfo;
+  readonly own: readonly number[];
+  /** Undefined if the parent table does not exist. */
+  readonly parent: TableInfo | undefined;
+  readonly referenced: readonly number[];
+}
+
+/** A foreign key that refers to the table. */
+export interface ChildKey {
+  readonly database: string;
+  readonly table: TableInfo;
+  readonly foreignKey: ForeignKeyInfo;
+  /** The offsets of the referencing columns and of the referenced columns. */
+  readonly own: readonly number[];
+  readonly referenced: readonly number[];
+}
+
+export class ForeignKeys {
+  readonly #database: string;
+  readonly #table: TableInfo;
+  readonly #parents: readonly ParentKey[];
+  /** Sorted by name, which is the order in which MySQL checks them. */
+  readonly children: readonly ChildKey[];
+  readonly #currentTs: () => ValueOrPromise<Ts>;
+
+  constructor(database: string, table: TableInfo, schema: CatalogSnapshot, currentTs: () => ValueOrPromise<Ts>) {
+    this.#currentTs = currentTs;
+    this.#database = database;
+    this.#table = table;
+    this.#parents = table.foreignKeys.map((foreignKey) => {
+      const parent = schema.table(foreignKey.referencedDatabase, foreignKey.referencedTable);
+      const referenced = parent === undefined ? [] : offsetsOf(parent, foreignKey.referencedColumns);
+      return { foreignKey, own: offsetsOf(table, foreignKey.columns), parent, referenced };
+    });
+    this.children = schema
+      .referencing(database, table.name)
+      .map((key) => childKey(table, key))
+      .sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
+  }
+
+  isParentNeeded(session: WriteSession): boolean {
+    return this.#parents.length > 0 && session.checksForeignKeys;
+  }
+
+  isReferenced(session: WriteSession): boolean {
+    return this.children.length > 0 && session.checksForeignKeys;
+  }
+
+  /**
+   * Throws error 1452 if a parent row is missing. Keys that contain NULL or are unchanged are not checked. `except` is
+   * the foreign key whose cascade is causing this change.
+   */
+  async checkParents(
+    session: WriteSession,
+    values: readonly Datum[],
+    before?: readonly Datum[],
+    except?: ForeignKeyInfo,
+  ): Promise<void> {
+    if (!this.isParentNeeded(session)) return;
+    for (const { foreignKey, own, parent, referenced } of this.#parents) {
+      if (foreignKey === except) continue;
+      const wanted = own.map((offset) => values[offset] ?? null);
+      if (wanted.includes(null)) continue;
+      if (before !== undefined && own.every((offset, i) => isSameValue(before[offset] ?? null, wanted[i] ?? null))) {
+        continue;
+      }
+      if (parent?.id === this.#table.id && this.#isOwnParent(session, values, referenced, wanted)) continue;
+      if (parent !== undefined && (await this.#hasParent(session, parent, referenced, wanted))) continue;
+      const place = [foreignKey.referencedDatabase, foreignKey.referencedTable] as const;
+      if (!session.statement.access.seesTable(...place)) throw sqlErrors.noReferencedRow();
+      throw sqlErrors.noReferencedRow2(describeKey(this.#database, this.#table, foreignKey));
+    }
+  }
+
+  /**
+   * Returns the record keys that `checkParents` reads for a new row, or undefined if it has to search in another way.
+   */
+  parentKeys(session: WriteSession, values: readonly Datum[]): readonly Key[] | undefined {
+    if (!this.isParentNeeded(session)) return [];
+    const keys: Key[] = [];
+    for (const { own, parent, referenced } of this.#parents) {
+      const wanted = own.map((offset) => values[offset] ?? null);
+      if (wanted.includes(null)) continue;
+      if (parent === undefined) return undefined;
+      if (parent.id === this.#table.id && this.#isOwnParent(session, values, referenced, wanted)) continue;
+      const path = searchPath(session, { table: parent, offsets: referenced, wanted });
+      if (path?.kind !== 'record') return undefined;
+      keys.push(tableCodec(parent).recordKey(path.handle));
+    }
+    return keys;
+  }
+
+  /** Returns whether a row refers to itself. The keys are compared as the index does, by their collation. */
+  #isOwnParent(
+    session: WriteSession,
+    values: readonly Datum[],
+    offsets: readonly number[],
+    wanted: readonly Datum[],
+  ): boolean {
+    const own = offsets.map((offset) => values[offset] ?? null);
+    if (own.every((value, i) => isSameValue(value, wanted[i] ?? null))) return true;
+    if (own.includes(null) || own.every((value) => typeof value === 'number')) return false;
+    const [ownKey, wantedKey] = [own, wanted].map((key) => {
+      const path = searchPath(session, { table: this.#table, offsets, wanted: key });
+      return path?.kind === 'record' ? path.handle : path?.prefix;
+    });
+    return ownKey !== undefined && ownKey === wantedKey;
+  }
+
+  async #hasParent(
+    session: WriteSession,
+    parent: TableInfo,
+    referenced: readonly number[],
+    wanted: readonly Datum[],
+  ): Promise<boolean> {
+    const search = { table: parent, offsets: referenced, wanted, limit: 1, needsRows: false, locksGaps: false };
+    const { hasSharedLocks, sharesParents, locksGaps } = session.locks;
+    if (sharesParents && !hasSharedLocks) {
+      if (await requireParent(session, search)) return true;
+    } else if ((await findRows(session, search, session.forUpdateTs)).length > 0) return true;
+    // Without a gap lock, the search misses a parent that has been inserted since the statement began.
+    return !(hasSharedLocks && locksGaps) && (await findRows(session, search, await this.#currentTs())).length > 0;
+  }
+
+  /**
+   * Throws error 1451 if rows refer to a key in `removed`, the values of a former row, and no row has that key now. For
+   * `ts`, see `childrenOf`.
+   */
+  async checkNoOrphans(session: WriteSession, removed: readonly Datum[], ts: Ts): Promise<void> {
+    for (const key of this.children) {
+      const wanted = key.referenced.map((offset) => removed[offset] ?? null);
+      if (wanted.includes(null) || (await this.#hasParent(session, this.#table, key.referenced, wanted))) continue;
+      if ((await this.childrenOf(session, key, removed, 1, ts)).length > 0) throw rowIsReferenced(session, key);
+    }
+  }
+
+  /** Returns whether one of the columns is a part of a foreign key of this table. */
+  refersWith(columns: ReadonlySet<number>): boolean {
+    return this.#parents.some(({ own }) => own.some((offset) => columns.has(offset)));
+  }
+
+  /** Returns whether the update changes the columns that the foreign key references. */
+  changes({ referenced }: ChildKey, before: readonly Datum[], after: readonly Datum[]): boolean {
+    return referenced.some((offset) => !isSameValue(before[offset] ?? null, after[offset] ?? null));
+  }
+
+  /**
+   * Returns up to `limit` rows that reference the key in `values`. The parent row must have been locked by `ts`, so
+   * that no child can have been added since. Unless the rows are to be changed, which is the case without a limit, they
+   * may have no values. The caller must fail or change all of these rows. `after` is the parent row after an update.
+   */
+  async childrenOf(
+    session: WriteSession,
+    { table, own, referenced }: ChildKey,
+    values: readonly Datum[],
+    limit: number,
+    ts: Ts,
+    after?: readonly Datum[],
+  ): Promise<readonly StoredRow[]> {
+    const wanted = referenced.map((offset) => values[offset] ?? null);
+    if (wanted.includes(null)) return [];
+    const { references } = session.transaction;
+    if (references !== undefined) {
+      const range = searchRange(session, { table, offsets: own, wanted });
+      const next = after && referenced.map((offset) => after[offset] ?? null);
+      // The children may stay if the collation takes the new key for the old one.
+      const kept =
+        next?.includes(null) === false ? searchRange(session, { table, offsets: own, wanted: next }) : undefined;
+      if (range !== undefined && range.start !== kept?.start) references.requireNoChildren(range);
+    }
+    const needsRows = limit === Number.POSITIVE_INFINITY;
+    return findRows(session, { table, offsets: own, wanted, limit, needsRows, locksGaps: true }, ts);
+  }
+}
+
+function childKey(parent: TableInfo, { database, table, foreignKey }: ReferencingKey): ChildKey {
+  const own = offsetsOf(table, foreignKey.columns);
+  return { database, table, foreignKey, own, referenced: offsetsOf(parent, foreignKey.referencedColumns) };
+}
+
+function nameOf({ database, foreignKey }: ChildKey): string {
+  return `${database}/${foreignKey.name}`;
+}
+
+/**
+ * Returns error 1451 for a parent row that is still referenced. An account without a privilege on the child table gets
+ * 1217, which does not name it.
+ */
+export function rowIsReferenced({ statement }: WriteSession, { database, table, foreignKey }: ChildKey): SqlError {
+  if (!statement.access.seesTable(database, table.name)) return sqlErrors.rowIsReferenced();
+  return sqlErrors.rowIsReferenced2(describeKey(database, table, foreignKey));
+}
+
+/** Returns MySQL's description of the constraint in errors 1451 and 1452. */
+function describeKey(database: string, table: TableInfo, key: ForeignKeyInfo): string {
+  const list = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(', ');
+  const qualifier = key.referencedDatabase === database ? '' : `\`${key.referencedDatabase}\`.`;
+  const onDelete = key.onDelete === 'NO ACTION' ? '' : ` ON DELETE ${key.onDelete}`;
+  const onUpdate = key.onUpdate === 'NO ACTION' ? '' : ` ON UPDATE ${key.onUpdate}`;
+  return ` (\`${database}\`.\`${table.name}\`, CONSTRAINT \`${key.name}\` FOREIGN KEY (${list(key.columns)}) REFERENCES ${qualifier}\`${key.referencedTable}\` (${list(key.referencedColumns)})${onDelete}${onUpdate})`;
+}
+
+function offsetsOf(table: TableInfo, names: readonly string[]): number[] {
+  return names.map((name) => table.columns.findIndex((column) => column.name.toLowerCase() === name.toLowerCase()));
+}
+
+interface RowSearch {
+  readonly table: TableInfo;
+  readonly offsets: readonly number[];
+  readonly wanted: readonly Datum[];
+  readonly limit: number;
+  /** The rows are locked exclusively and read. Otherwise a shared lock on their index entries is enough. */
+  readonly needsRows: boolean;
+  /** The absence of further rows is locked even under READ COMMITTED. */
+  readonly locksGaps: boolean;
+}
+
+/**
+ * Finds and locks the rows of `table` whose columns at `offsets` have the wanted values, using an index that starts
+ * with those columns. Without shared locks, the rows are always locked exclusively.
+ */
+async function findRows(session: WriteSession, search: RowSearch, ts: Ts): Promise<readonly StoredRow[]> {
+  const { table, limit, locksGaps } = search;
+  const { locks } = session;
+  const needsRows = search.needsRows || !locks.hasSharedLocks;
+  locks.advance(ts);
+  const mode = needsRows ? 'exclusive' : 'shared';
+  const reader = new LockingReader(locks, { mode, isCheck: true, locksGaps, onlyWaits: !locks.hasSharedLocks });
+  const codec = tableCodec(table);
+  const writer = new TableWriter(table);
+  const path = searchPath(session, search);
+  if (path === undefined) return [];
+  if (path.kind === 'record') {
+    const { handle } = path;
+    const key = codec.recordKey(handle);
+    if (!needsRows)
+      return (locks.sharedValue(key) ?? (await reader.get(key))) === undefined ? [] : [{ handle, values: [] }];
+    const row = await writer.read(session, handle);
+    if (row === undefined && locks.hasSharedLocks && (await reader.get(key)) !== undefined)
+      return findRows(session, search, ts);
+    return row === undefined ? [] : [row];
+  }
+  const { values, prefix, prefixOf, handleOf } = path;
+  const scanner = reader.scan(prefixRange(prefix), {});
+  const rows: StoredRow[] = [];
+  try {
+    while (rows.length < limit) {
+      const page = await scanner.next(Math.min(limit - rows.length, SCAN_PAGE));
+      if (page.length === 0) break;
+      for (const pair of page) {
+        const handle = handleOf(pair);
+        const row = needsRows ? await writer.read(session, handle) : { handle, values };
+        // Another transaction may have changed the row's key while this one waited for the lock.
+        if (row !== undefined && prefixOf(row.values) === prefix) rows.push(row);
+        await session.pause();
+      }
+    }
+  } finally {
+    scanner.close();
+  }
+  return rows;
+}
+
+/** Finds a parent without locking it, and has the commit check that its key still exists. Returns whether there is one. */
+async function requireParent(session: WriteSession, search: RowSearch): Promise<boolean> {
+  const { locks, transaction } = session;
+  const references = defined(transaction.references, 'parents are shared by locks or by references');
+  const path = searchPath(session, search);
+  if (path === undefined) return false;
+  const reader = new LockingReader(locks, { mode: 'shared', isCheck: true, onlyWaits: true });
+  let key: Key | undefined;
+  if (path.kind === 'record') {
+    const record = tableCodec(search.table).recordKey(path.handle);
+    if (references.hasParent(record)) return true;
+    if (locks.sharedValue(record) !== undefined) {
+      references.requireParent(record, locks.forUpdateTs);
+      return true;
+    }
+    if ((await reader.get(record)) !== undefined) key = record;
+  } else {
+    const scanner = reader.scan(prefixRange(path.prefix), { limit: 1 });
+    try {
+      key = (await scanner.next(1))[0]?.key;
+    } finally {
+      scanner.close();
+    }
+  }
+  if (key !== undefined) references.requireParent(key, reader.view.ts);
+  return key !== undefined;
+}
+
+function searchRange(
+  session: WriteSession,
+  search: Pick<RowSearch, 'table' | 'offsets' | 'wanted'>,
+): KeyRange | undefined {
+  const path = searchPath(session, search);
+  if (path?.kind !== 'record') return path && prefixRange(path.prefix);
+  const start = tableCodec(search.table).recordKey(path.handle);
+  return { start, end: nextKey(start) };
+}
+
+/** Where the rows with given values are: in one record, or under a key prefix. */
+type SearchPath =
+  | { readonly kind: 'record'; readonly handle: Handle }
+  | {
+      readonly kind: 'prefix';
+      /** A row that has the wanted values, and NULL elsewhere. */
+      readonly values: readonly Datum[];
+      readonly prefix: Key;
+      prefixOf(row: readonly Datum[]): Key;
+      handleOf(pair: KvPair): Handle;
+    };
+
+/** Returns undefined if no index starts with the columns. */
+export function searchPath(
+  { zone }: WriteSession,
+  { table, offsets, wanted }: Pick<RowSearch, 'table' | 'offsets' | 'wanted'>,
+): SearchPath | undefined {
+  const codec = tableCodec(table);
+  const indexes = table.indexes.filter((candidate) => isOrderedIndex(candidate) && startsWith(candidate, offsets));
+  const index = indexes.find(({ state }) => state === 'public') ?? indexes[0];
+  if (index === undefined) return undefined;
+  const values: Datum[] = table.columns.map(() => null);
+  offsets.forEach((offset, i) => {
+    values[offset] = wanted[i] ?? null;
+  });
+  const isHandle = index.primary && (table.pkIsHandle || table.isCommonHandle);
+  if (isHandle && index.columns.length === offsets.length)
+    return { kind: 'record', handle: codec.handle(values, 0n, zone) };
+  const prefixOf = (row: readonly Datum[]): Key => {
+    const inIndexOrder = index.columns.slice(0, offsets.length).map((part) => row[part.columnOffset] ?? null);
+    return isHandle
+      ? ((codec.recordPrefix + encodeHandleValues(table, inIndexOrder, zone)) as Key)
+      : codec.indexCodec(index).encodePrefix(inIndexOrder, zone);
+  };
+  const handleOf = ({ key, value }: KvPair): Handle =>
+    isHandle ? codec.handleOf(key) : codec.indexCodec(index).decodeHandle(key, value);
+  return { kind: 'prefix', values, prefix: prefixOf(values), prefixOf, handleOf };
+}
+
+function startsWith(index: IndexInfo, offsets: readonly number[]): boolean {
+  const leading = index.columns.slice(0, offsets.length);
+  return leading.length === offsets.length && leading.every((part) => offsets.includes(part.columnOffset));
+}

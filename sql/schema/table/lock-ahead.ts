@@ -1,0 +1,212 @@
+/**
+ * Batches the lock requests of statements that change rows one by one on remote stores. The keys of the following rows
+ * are read and locked with one request per region and step, and the rows are then processed as usual. A wrong
+ * prediction costs requests, but changes no result:
+ * - Exclusive locks are tentative, so those that no row requests are released.
+ * - Shared and range locks cannot be released. They are taken last, and only for the leading rows that cannot fail.
+ */
+
+import { type Key, type KeyRange, type KvPair, prefixRange, type ValueOrPromise } from '../../../base/index.ts';
+import type { Datum, Handle } from '../../../engine/index.ts';
+import type { RangeLock } from '../../../tikv-lite/index.ts';
+import { isTemporaryTable } from '../catalog/temporary-ids.ts';
+import { searchPath } from './foreign-keys.ts';
+import { LockingReader } from './locking-reader.ts';
+import { isCascading, type RowChanger } from './row-changer.ts';
+import { inKeyOrder } from './statement-locks.ts';
+import type { StoredRow } from './stored-row.ts';
+import type { NewRow, TableWriter } from './table-writer.ts';
+import type { WriteSession } from './write-session.ts';
+
+/** The number of rows in a batch. For fewer than the minimum, batching saves no requests. */
+export const ROWS_AHEAD = 128;
+export const MIN_ROWS_AHEAD = 4;
+/** The number of rows that are processed one by one after a batch could not be formed. */
+export const ROWS_AFTER_FAILURE = 16;
+
+/** Triggers may do anything between two rows, so nothing can be predicted for a table that has them. */
+export function mayLockAhead({ transaction, locks }: WriteSession, changer: RowChanger): boolean {
+  if (transaction.lockAhead === undefined || locks.first.reader.prefetcher === undefined) return false;
+  return !changer.hasTriggers && !isTemporaryTable(changer.table);
+}
+
+export interface RowSteps {
+  /** Locks ahead for the leading rows from `from` to `end`, and returns their number. */
+  lock(from: number, end: number): Promise<number>;
+  process(at: number): ValueOrPromise<void>;
+}
+
+/** Processes `count` rows in order, batch by batch. */
+export async function forEachLockingAhead(session: WriteSession, count: number, steps: RowSteps): Promise<void> {
+  for (let at = 0; at < count; ) {
+    try {
+      const locked = await steps.lock(at, Math.min(count, at + ROWS_AHEAD));
+      const end = Math.min(count, at + (locked > 0 ? locked : ROWS_AFTER_FAILURE));
+      for (; at < end; at++) await steps.process(at);
+    } finally {
+      await session.locks.releaseAhead();
+    }
+  }
+}
+
+/** Returns the unique keys that a row gives up or takes when it gets `values`. */
+export function keysOfChange(
+  session: WriteSession,
+  writer: TableWriter,
+  row: StoredRow,
+  values: readonly Datum[],
+): readonly Key[] {
+  const handle = writer.codec.handleAfter(row.handle, values, session.zone);
+  const keysOf = (of: StoredRow): Key[] => writer.uniqueKeys(writer.encode(session, of)).map(({ key }) => key);
+  const [before, after] = [keysOf(row), keysOf({ handle, values })];
+  if (handle !== row.handle) return [...before, ...after];
+  return [...before.filter((key) => !after.includes(key)), ...after.filter((key) => !before.includes(key))];
+}
+
+/** What happens to a row that has a key of a new row. With 'replace', it may also give up its other unique keys. */
+export type OnDuplicate = 'fail' | 'skip' | 'update' | 'replace';
+
+export interface PredictedRow extends NewRow {
+  /** The offset of the AUTO_INCREMENT column if its value is only a guess, or -1. */
+  readonly guessed: number;
+}
+
+/** Locks ahead for the leading rows of an INSERT or REPLACE, and returns their number. */
+export async function lockNewRows(
+  session: WriteSession,
+  { writer, foreignKeys }: RowChanger,
+  rows: readonly PredictedRow[],
+  onDuplicate: OnDuplicate,
+): Promise<number> {
+  const { locks, transaction } = session;
+  const plans = rows.map((row) => ({
+    keys: writer.uniqueKeys(row),
+    guessed: row.guessed,
+    parents: foreignKeys.parentKeys(session, row.values),
+  }));
+  const values = await locks.readAhead(
+    plans.flatMap(({ keys, parents }) => [...keys.map(({ key }) => key), ...(parents ?? [])]),
+  );
+  if (values === undefined) return rows.length;
+  const isReady = transaction.lockAhead?.isReady === true;
+  const exclusive = new Set<Key>();
+  const shared = new Map<Key, Uint8Array>();
+  const existing: Handle[] = [];
+  /** No row so far can fail or depends on an earlier one. */
+  let isCertain = true;
+  let count = 0;
+  for (const { keys, parents, guessed } of plans) {
+    count++;
+    const sharedBefore = shared.size;
+    let isDuplicate = false;
+    for (const { key, index } of keys) {
+      const value = values.get(key);
+      if (exclusive.has(key) || transaction.buffered(key) !== undefined) isCertain = false;
+      const isGuess = guessed >= 0 && index?.index.columns.some((part) => part.columnOffset === guessed) !== false;
+      if (isGuess && value !== undefined) isCertain = false;
+      if (value === undefined || onDuplicate !== 'skip' || !locks.hasSharedLocks) exclusive.add(key);
+      else if (isCertain) shared.set(key, value);
+      if (value === undefined) continue;
+      isDuplicate = true;
+      if (onDuplicate !== 'skip') isCertain = false;
+      if (onDuplicate === 'update' || onDuplicate === 'replace')
+        existing.push(index === undefined ? writer.codec.handleOf(key) : index.decodeHandle(key, value));
+      if (onDuplicate !== 'replace') break;
+    }
+    if (parents === undefined && !isDuplicate) isCertain = false;
+    for (const key of isDuplicate ? [] : (parents ?? [])) {
+      const value = values.get(key);
+      const written = transaction.buffered(key);
+      if (value === undefined || written === null) isCertain = false;
+      else if (!locks.sharesParents) exclusive.add(key);
+      else if (isCertain) shared.set(key, value);
+    }
+    if (!isReady && exclusive.size > 0) {
+      // This row goes alone. Its lock gives the transaction the primary key that tentative locks need.
+      await locks.shareAhead(new Map([...shared].slice(0, sharedBefore)));
+      return count;
+    }
+  }
+  const areLocked = await locks.lockAhead([...exclusive], values);
+  if (areLocked) await locks.shareAhead(shared);
+  await lockStoredRows(session, writer, existing, onDuplicate === 'replace');
+  return count;
+}
+
+/** Locks records ahead, and `withKeys` also their unique index entries. Returns whether all are locked. */
+async function lockStoredRows(
+  session: WriteSession,
+  writer: TableWriter,
+  handles: readonly Handle[],
+  withKeys: boolean,
+): Promise<boolean> {
+  const { locks } = session;
+  const { codec } = writer;
+  const keys = handles.map((handle) => codec.recordKey(handle));
+  const records = await locks.readAhead(keys);
+  if (records === undefined || !(await locks.lockAhead(keys, records))) return false;
+  if (!withKeys || !codec.hasUniqueIndex) return true;
+  const rows = Array.from(records, ([key, value]) => writer.decode(session, codec.handleOf(key), value));
+  return locks.lockAhead(rows.flatMap((row) => writer.heldKeys(session, row)));
+}
+
+/** The search for the children of several parents under one foreign key. */
+interface ChildSearch {
+  readonly writer: TableWriter;
+  /** For each leading parent that can certainly be deleted, its children and the locks of their range. */
+  readonly found: readonly { readonly handles: readonly Handle[]; readonly locks: readonly RangeLock[] }[];
+}
+
+/**
+ * Locks ahead for the deletion of the leading parent rows, and returns their number. An undefined row is not deleted. It
+ * stops at a parent whose children refuse the deletion or may have children themselves.
+ */
+export async function lockChildren(
+  session: WriteSession,
+  changer: RowChanger,
+  rows: readonly (StoredRow | undefined)[],
+): Promise<number> {
+  const { locks, lockedSince } = session;
+  if (!locks.hasSharedLocks || lockedSince === undefined || locks.first.reader.prefetcher?.hasRanges !== true) return 0;
+  locks.advance(lockedSince);
+  const { ts } = locks.latest;
+  const reader = new LockingReader(locks, { mode: 'exclusive', isCheck: true, locksGaps: true });
+  const searches: ChildSearch[] = [];
+  let count = rows.length;
+  for (const key of changer.foreignKeys.children) {
+    const targets: ({ readonly range: KeyRange; handleOf(pair: KvPair): Handle } | undefined)[] = [];
+    for (const row of rows.slice(0, count)) {
+      const wanted = key.referenced.map((offset) => row?.values[offset] ?? null);
+      const path = wanted.includes(null)
+        ? undefined
+        : searchPath(session, { table: key.table, offsets: key.own, wanted });
+      if (path?.kind === 'record') return 0;
+      targets.push(path && { range: prefixRange(path.prefix), handleOf: path.handleOf });
+    }
+    const previews = (await reader.preview(targets.flatMap((target) => target?.range ?? []))).values();
+    const child = changer.childChanger(key);
+    const cannotFail = isCascading(key.foreignKey.onDelete) && child.isWithoutChildren(session);
+    const found: ChildSearch['found'][number][] = [];
+    for (const target of targets) {
+      const preview = target === undefined ? { pairs: [], locks: [] } : previews.next().value;
+      if (preview === undefined || (preview.pairs.length > 0 && !cannotFail)) break;
+      found.push({ handles: target === undefined ? [] : preview.pairs.map(target.handleOf), locks: preview.locks });
+    }
+    count = found.length;
+    searches.push({ writer: child.writer, found });
+  }
+  const ownKeys = rows
+    .slice(0, count)
+    .flatMap((row) => (row === undefined ? [] : changer.writer.heldKeys(session, row)));
+  if (!(await locks.lockAhead(ownKeys))) return count;
+  for (const { writer, found } of searches) {
+    const handles = found.slice(0, count).flatMap((children) => children.handles);
+    if (!(await lockStoredRows(session, writer, handles, true))) return count;
+  }
+  // Two foreign keys may use one index with prefixes of different lengths, so their ranges are locked separately.
+  for (const { found } of searches) {
+    const ranges = inKeyOrder(found.slice(0, count).flatMap((children) => children.locks));
+    if (!(await locks.lockRangesAhead(ranges, ts))) break;
+  }
+  return count;
+}

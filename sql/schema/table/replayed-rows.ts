@@ -1,0 +1,123 @@
+/**
+ * Finds the rows that binlog row events refer to: by primary key if there is one, else by a NOT NULL unique key, else
+ * by comparing all columns.
+ */
+
+import { chain, defined, type ValueOrPromise } from '../../../base/index.ts';
+import {
+  type ColumnInfo,
+  type Datum,
+  type Handle,
+  handleLayoutOf,
+  type IndexCodec,
+  type IndexInfo,
+  storedIds,
+  type TableInfo,
+  type TimeZone,
+} from '../../../engine/index.ts';
+import { partitionFunction } from '../partition/partition-function.ts';
+import { idInHandle } from '../partition/partition-keys.ts';
+import { KeylessRowFinder } from './keyless-rows.ts';
+import type { RowImage, StoredRow } from './stored-row.ts';
+import type { TableCodec } from './table-codec.ts';
+import type { TableWriter } from './table-writer.ts';
+import type { WriteSession } from './write-session.ts';
+
+/** Decoders cache their work by the identity of a table's column list. */
+const replicated = new WeakMap<TableInfo, readonly ColumnInfo[]>();
+
+export interface RowFinder {
+  /** Returns undefined if there is no such row. */
+  find(image: RowImage): ValueOrPromise<StoredRow | undefined>;
+  /** Records the new values of the row that was found last. */
+  changed(handle: Handle, values: readonly Datum[]): void;
+}
+
+/**
+ * Returns a finder for images that all have the same columns. `images` must contain every image that will be searched
+ * for.
+ */
+export async function findRows(
+  session: WriteSession,
+  writer: TableWriter,
+  images: readonly RowImage[],
+): Promise<RowFinder> {
+  const { table } = writer;
+  const [first = []] = images;
+  const hasAll = (offsets: readonly number[]): boolean =>
+    offsets.length > 0 && offsets.every((offset) => first[offset] !== undefined);
+  if ((table.pkIsHandle || table.isCommonHandle) && hasAll(handleLayoutOf(table).columnOffsets)) {
+    return {
+      find: (image) => writer.read(session, writer.codec.handle(image as readonly Datum[], 0n, session.zone)),
+      changed: () => undefined,
+    };
+  }
+  const unique = writer.codec.indexes.find(({ index }) => isKey(table, index) && hasAll(offsetsOf(index)));
+  if (unique !== undefined) return new UniqueFinder(session, writer, unique);
+  return KeylessRowFinder.open(session, writer, images);
+}
+
+/** The key of a unique index entry has no handle in it, but in a partitioned table the handle selects the partition. */
+export function handleForUniqueKeys(codec: TableCodec, values: readonly Datum[], zone: TimeZone): Handle {
+  const { table } = codec;
+  if (table.partitioning === undefined) return '';
+  return idInHandle(storedIds(table)[partitionFunction(table).leafOf(values, zone)] ?? table.id);
+}
+
+function offsetsOf({ columns }: IndexInfo): readonly number[] {
+  return columns.map(({ columnOffset }) => columnOffset);
+}
+
+function isKey({ columns }: TableInfo, index: IndexInfo): boolean {
+  if (!index.unique || index.state !== 'public') return false;
+  return index.columns.every(
+    ({ columnOffset, prefixLength }) => prefixLength < 0 && columns[columnOffset]?.type.nullable === false,
+  );
+}
+
+class UniqueFinder implements RowFinder {
+  readonly #session: WriteSession;
+  readonly #writer: TableWriter;
+  readonly #index: IndexCodec;
+
+  constructor(session: WriteSession, writer: TableWriter, index: IndexCodec) {
+    this.#session = session;
+    this.#writer = writer;
+    this.#index = index;
+  }
+
+  find(image: RowImage): ValueOrPromise<StoredRow | undefined> {
+    const { transaction, forUpdateTs, waitTimeoutMs, zone } = this.#session;
+    const row = image as readonly Datum[];
+    const key = this.#index.encodeKey(row, handleForUniqueKeys(this.#writer.codec, row, zone), zone);
+    const buffered = transaction.buffered(key);
+    const value =
+      buffered === undefined
+        ? chain(transaction.lockKeys([key], { forUpdateTs, waitTimeoutMs, returnValues: true }), ({ values }) =>
+            values.get(key),
+          )
+        : (buffered ?? undefined);
+    return chain(value, (entry) =>
+      entry === undefined ? undefined : this.#writer.read(this.#session, this.#index.decodeHandle(key, entry)),
+    );
+  }
+
+  changed(): void {}
+}
+
+/** Returns the columns that row events contain, in order. The hidden columns of functional indexes are excluded. */
+export function replicatedColumns(table: TableInfo): readonly ColumnInfo[] {
+  let columns = replicated.get(table);
+  if (columns === undefined) {
+    columns = table.columns.filter((column) => column.state === 'public' && column.isIndexExpression !== true);
+    replicated.set(table, columns);
+  }
+  return columns;
+}
+
+/** Rearranges an image from the event's column order to the table's column offsets. */
+export function placeImage(image: RowImage, columns: readonly ColumnInfo[], table: TableInfo): RowImage {
+  const placed = new Array<Datum | undefined>(table.columns.length).fill(undefined);
+  for (let i = 0; i < columns.length; i++) placed[defined(columns[i], 'the column exists').offset] = image[i];
+  return placed;
+}

@@ -1,0 +1,119 @@
+/**
+ * Recovers AUTO_INCREMENT counters after a crash. Ids that were reserved but not used are returned, so that the
+ * sequence has no gap, as in MySQL 8. `sql/schema/catalog/id-allocator.ts` explains why that is safe.
+ */
+
+import type { Clock, Key } from '../../../base/index.ts';
+import {
+  type ColumnInfo,
+  type Datum,
+  findTimeZone,
+  indexRanges,
+  recordRanges,
+  type TableInfo,
+} from '../../../engine/index.ts';
+import { type Reader, type Transaction, TransactionError } from '../../../tikv-lite/index.ts';
+import type { Catalog } from '../catalog/catalog.ts';
+import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
+import { encodeCounter, parseCounter, parseMark, wholeId } from '../catalog/id-allocator.ts';
+import { autoIncrementKey, openCounterKey, openCounters } from '../catalog/meta-keys.ts';
+import { readXaRecords } from '../catalog/xa-records.ts';
+import { tableCodec } from './table-codec.ts';
+
+const PAGE = 1_024;
+const TRANSACTION_BYTES = 16 << 20;
+/** The total time that startup waits for rows still locked by transactions that the crash interrupted. */
+const PATIENCE_MS = 1_000;
+
+interface CountedTable {
+  readonly table: TableInfo;
+  readonly counter: Key;
+}
+
+/** Call it before the first statement, and only if no other node uses the storage. */
+export async function resumeIds(catalog: Catalog, clock: Clock): Promise<void> {
+  const { storage } = catalog;
+  const deadlineMs = clock.monotonicMs() + PATIENCE_MS;
+  const checkInterrupted = (): void => {
+    if (clock.monotonicMs() > deadlineMs)
+      throw new TransactionError(
+        'unavailable',
+        'timed out reading the highest AUTO_INCREMENT value: rows are still locked',
+      );
+  };
+  const ts = await storage.currentTs();
+  const options = { mode: 'optimistic', maxMemoryBytes: TRANSACTION_BYTES, checkInterrupted } as const;
+  const transaction = storage.begin(ts, options);
+  try {
+    const scanner = transaction.scan(openCounters, {});
+    const open = await scanner.next(PAGE);
+    scanner.close();
+    const tables = open.length === 0 ? undefined : countedTables(catalog.snapshot());
+    // The rows of prepared XA transactions are invisible, so the largest id in their tables is unknown.
+    const prepared = open.length === 0 ? [] : await readXaRecords(storage, ts);
+    const skipped = new Set(prepared.flatMap((record) => record.tables.map(({ id }) => id)));
+    for (const { key, value } of open) {
+      const counted = tables?.get(key);
+      if (counted !== undefined && !skipped.has(counted.table.id)) await resume(transaction, counted, value);
+      transaction.delete(key);
+    }
+    await transaction.commit();
+  } catch (error) {
+    await transaction.rollback();
+    if (!(error instanceof TransactionError)) throw error;
+  }
+}
+
+/** Returns the tables with an AUTO_INCREMENT column, by the key of their reservation record. */
+function countedTables(schema: CatalogSnapshot): Map<Key, CountedTable> {
+  const counted = new Map<Key, CountedTable>();
+  for (const { info, tables } of schema.databases.values()) {
+    for (const table of tables.values()) {
+      const column = table.columns.find(({ autoIncrement }) => autoIncrement);
+      const counter = autoIncrementKey(info.id, table.id);
+      if (column !== undefined) counted.set(openCounterKey(counter), { table, counter });
+    }
+  }
+  return counted;
+}
+
+async function resume(transaction: Transaction, { table, counter }: CountedTable, mark: Uint8Array): Promise<void> {
+  const stored = parseCounter(await transaction.get(counter));
+  const used = await lastUsedId(transaction, table, stored, mark);
+  if (used < stored) transaction.put(counter, encodeCounter(used));
+}
+
+/** Returns the value of an AUTO_INCREMENT counter without the reserved ids that no row of the table has used. */
+export async function lastUsedId(reader: Reader, table: TableInfo, stored: bigint, mark: Uint8Array): Promise<bigint> {
+  const { openFrom, last } = parseMark(mark);
+  const column = table.columns.find(({ autoIncrement }) => autoIncrement);
+  // A mark is obsolete if ALTER TABLE … AUTO_INCREMENT has set the counter since.
+  if (stored !== last || column === undefined) return stored;
+  const largest = wholeId((await largestId(reader, table, column)) ?? 0);
+  const used = largest >= openFrom ? largest : openFrom - 1n;
+  return used < last ? used : last;
+}
+
+/** Returns the largest value of an AUTO_INCREMENT column, using an index that starts with it. */
+async function largestId(reader: Reader, table: TableInfo, { offset }: ColumnInfo): Promise<Datum | undefined> {
+  const codec = tableCodec(table);
+  const zone = findTimeZone('UTC');
+  const index = table.indexes.find(
+    ({ columns, state, kind }) => state === 'public' && kind !== 'array' && columns[0]?.columnOffset === offset,
+  );
+  if (index === undefined || zone === undefined) return undefined;
+  const isClustered = index.primary && (table.pkIsHandle || table.isCommonHandle);
+  const ranges = isClustered ? recordRanges(table) : indexRanges(table, index.id);
+  let largest: Datum | undefined;
+  for (const range of ranges) {
+    const scanner = reader.scan(range, { reverse: index.columns[0]?.descending !== true, limit: 1 });
+    const [pair] = await scanner.next(1);
+    scanner.close();
+    if (pair === undefined) continue;
+    const [value] = isClustered
+      ? codec.decoder([offset]).decode(codec.handleOf(pair.key), pair.value, zone)
+      : codec.indexCodec(index).decode(pair.key, pair.value, zone);
+    if (largest === undefined || wholeId(value ?? 0) > wholeId(largest)) largest = value;
+  }
+  return largest;
+}

@@ -1,0 +1,465 @@
+/**
+ * Applies row changes with their triggers, constraints and cascades. Every change (INSERT, REPLACE, UPDATE, DELETE,
+ * LOAD DATA or a foreign key cascade) goes through the table's RowChanger, which takes each row through the same steps
+ * in the order that this folder's README.md describes.
+ */
+
+import { chain, isPromise, type Key, type Ts, type ValueOrPromise } from '../../../base/index.ts';
+import { type Datum, type ForeignKeyInfo, type Handle, sqlErrors, type TableInfo } from '../../../engine/index.ts';
+import { quoteIdentifier } from '../../../parser/index.ts';
+import type { StatementOrder } from '../../../tikv-lite/index.ts';
+import type { Catalog } from '../catalog/catalog.ts';
+import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
+import { wholeId } from '../catalog/id-allocator.ts';
+import { autoIncrementKey } from '../catalog/meta-keys.ts';
+import { counterOf } from '../catalog/sharded-ids.ts';
+import { partitionFunction } from '../partition/partition-function.ts';
+import { type ChildKey, ForeignKeys, rowIsReferenced } from './foreign-keys.ts';
+import { promotedKey } from './promoted-key.ts';
+import { checkNulls, RowTriggers } from './row-triggers.ts';
+import { isSameRow, isSameValue, type StoredRow } from './stored-row.ts';
+import { finishRow, previewGenerated, type RowBinder, type TableRules, tableRules } from './table-rules.ts';
+import { type NewRow, TableWriter } from './table-writer.ts';
+import { type ViewCondition, withViewChecks } from './view-check.ts';
+import type { WriteSession } from './write-session.ts';
+
+/** MySQL's limit on cascades. */
+const MAX_CASCADE_DEPTH = 15;
+
+export interface WrittenTable {
+  readonly database: string;
+  readonly table: TableInfo;
+  /** The WITH CHECK OPTION conditions of the views through which the table is written. */
+  readonly viewChecks?: readonly ViewCondition[] | undefined;
+  /** The positions of the allowed partitions, if the statement has a PARTITION clause. */
+  readonly partitions?: readonly number[] | undefined;
+}
+
+type TableHome = Pick<Catalog, 'ids' | 'storage' | 'statistics'>;
+
+/** A row change in progress, linked to the change that caused it. */
+interface Step {
+  readonly table: TableInfo;
+  readonly row: StoredRow;
+  /** Undefined if the row is deleted. */
+  readonly after: readonly Datum[] | undefined;
+  /** The foreign key that cascaded the change to this row. */
+  readonly foreignKey: ForeignKeyInfo | undefined;
+  readonly cause: Step | undefined;
+  readonly depth: number;
+  /** The change's position in the binlog, if it was reserved ahead of its cascades. */
+  readonly order?: StatementOrder | undefined;
+  /** A foreign key without an action refers to the row from a row that is being deleted. */
+  restrictsItself?: boolean;
+}
+
+/**
+ * The changers for the tables that one plan may change, directly or by cascades. They are valid for one schema version.
+ */
+export class RowChangers {
+  readonly schema: CatalogSnapshot;
+  /** Returns the catalog that holds a table's ids and rows. */
+  readonly homeOf: (table: TableInfo) => TableHome;
+  readonly firesTriggers: boolean;
+  readonly #bind: RowBinder;
+  readonly #byTable = new Map<TableInfo, RowChanger>();
+
+  /** `firesTriggers` is false for replicated rows, because the triggers' effects are replicated too. */
+  constructor(schema: CatalogSnapshot, homeOf: (table: TableInfo) => TableHome, bind: RowBinder, firesTriggers = true) {
+    this.firesTriggers = firesTriggers;
+    this.schema = schema;
+    this.homeOf = homeOf;
+    this.#bind = bind;
+  }
+
+  of(written: WrittenTable): RowChanger {
+    let changer = this.#byTable.get(written.table);
+    if (changer === undefined) {
+      changer = new RowChanger(written, this, this.#bind);
+      this.#byTable.set(written.table, changer);
+    }
+    return changer;
+  }
+}
+
+export class RowChanger {
+  readonly table: TableInfo;
+  readonly rules: TableRules;
+  readonly writer: TableWriter;
+  /** A foreign key may change rows of the table while the statement changes others. */
+  readonly isReachedByCascades: boolean;
+  readonly triggers: RowTriggers;
+  readonly foreignKeys: ForeignKeys;
+  readonly #others: RowChangers;
+  readonly #partitions: readonly number[] | undefined;
+  /** The key of the table's AUTO_INCREMENT counter. */
+  readonly #counter: Key;
+
+  constructor(written: WrittenTable, others: RowChangers, bind: RowBinder) {
+    const { database, table } = written;
+    this.table = table;
+    this.rules = withViewChecks(tableRules(table, bind), written.viewChecks ?? []);
+    this.writer = new TableWriter(table);
+    this.triggers = new RowTriggers(others.firesTriggers ? others.schema.triggersOf(table) : [], table);
+    this.isReachedByCascades = table.foreignKeys.some((key) => isCascading(key.onDelete) || isCascading(key.onUpdate));
+    this.foreignKeys = new ForeignKeys(database, table, others.schema, () => this.#currentTs());
+    this.#others = others;
+    this.#partitions = written.partitions;
+    this.#counter = autoIncrementKey(table.databaseId, table.id);
+  }
+
+  /**
+   * Returns the handle of a new row. `rowId` is used if the table has no clustered key. Throws errors 1526 and 1748.
+   */
+  handleOf(session: WriteSession, values: readonly Datum[], rowId: bigint): Handle {
+    const handle = this.writer.codec.handle(values, rowId, session.zone);
+    this.#checkPartition(session, values);
+    return handle;
+  }
+
+  #checkPartition({ zone }: WriteSession, values: readonly Datum[]): void {
+    if (this.#partitions === undefined) return;
+    const leaf = partitionFunction(this.table).leafOf(values, zone);
+    if (!this.#partitions.includes(leaf)) throw sqlErrors.rowDoesNotMatchGivenPartitionSet();
+  }
+
+  /**
+   * Computes generated columns and evaluates checks. `rowNumber` counts the statement's rows from 1. Throws error 3819,
+   * or RowSkipped under IGNORE.
+   */
+  complete(session: Pick<WriteSession, 'evaluation'>, values: Datum[], rowNumber: number): void {
+    finishRow(this.rules, values, session.evaluation, rowNumber);
+  }
+
+  /** Computes the generated columns for BEFORE triggers to see. `complete` computes them again afterwards. */
+  showGenerated(session: Pick<WriteSession, 'evaluation'>, values: Datum[], rowNumber: number): void {
+    previewGenerated(this.table, this.rules, values, session.evaluation, rowNumber);
+  }
+
+  /**
+   * Returns whether only a duplicate key can reject a row, so that keys can be locked in batches
+   * (`TableWriter.claimAhead`).
+   */
+  needsOnlyKeys(session: WriteSession): boolean {
+    return !this.foreignKeys.isParentNeeded(session) && !this.triggers.has('INSERT');
+  }
+
+  /** Inserts a complete row. Throws errors 1062 and 1452. */
+  insert(session: WriteSession, row: NewRow): ValueOrPromise<void> {
+    const claimed = this.writer.claim(session, row);
+    return isPromise(claimed) ? claimed.then(() => this.insertClaimed(session, row)) : this.insertClaimed(session, row);
+  }
+
+  /** Like `insert`, for a row whose unique keys are already locked and known to be free. */
+  insertClaimed(session: WriteSession, row: NewRow): ValueOrPromise<void> {
+    const written = this.#write(session, row);
+    if (!this.triggers.has('INSERT')) return written;
+    return chain(written, () => this.triggers.after(session, 'INSERT', undefined, row.values));
+  }
+
+  #write(session: WriteSession, row: NewRow): ValueOrPromise<void> {
+    if (!this.foreignKeys.isParentNeeded(session)) return this.writer.put(session, row);
+    return this.foreignKeys.checkParents(session, row.values).then(() => this.writer.put(session, row));
+  }
+
+  /**
+   * Updates a locked row. `values` has the new values of the `assigned` columns, and is completed here. Returns false
+   * if nothing changes. Throws errors 1062, 1451, 1452, 3008 and 3819, and RowSkipped. `afterTriggers` is called when
+   * the BEFORE triggers have run.
+   */
+  update(
+    session: WriteSession,
+    row: StoredRow,
+    values: Datum[],
+    assigned: ReadonlySet<number>,
+    rowNumber: number,
+    afterTriggers?: () => void,
+  ): ValueOrPromise<boolean> {
+    const { triggers, rules } = this;
+    // As in MySQL, ON UPDATE depends on what the statement changes, not on what a trigger changes.
+    if (rules.onUpdateNow.length > 0 && !isSameRow(row.values, values)) {
+      for (const { offset, value } of rules.onUpdateNow) {
+        if (!assigned.has(offset)) values[offset] = value(values, session.evaluation, rowNumber);
+      }
+    }
+    if (!triggers.has('UPDATE')) return this.#update(session, row, values, rowNumber);
+    if (triggers.hasBefore('UPDATE') && !isSameRow(row.values, values)) this.showGenerated(session, values, rowNumber);
+    return chain(triggers.before(session, 'UPDATE', row.values, values), () => {
+      afterTriggers?.();
+      checkNulls(this.table, values);
+      if (this.#differsOnlyInGenerated(row.values, values)) values.splice(0, values.length, ...row.values);
+      return chain(this.#update(session, row, values, rowNumber), (isChanged) =>
+        chain(triggers.after(session, 'UPDATE', row.values, values), () => isChanged),
+      );
+    });
+  }
+
+  /** Detects that a trigger has taken back the change from which `showGenerated` computed its values. */
+  #differsOnlyInGenerated(before: readonly Datum[], after: readonly Datum[]): boolean {
+    const restored = after.slice();
+    for (const { offset } of this.rules.generated) restored[offset] = before[offset] ?? null;
+    return isSameRow(before, restored);
+  }
+
+  #update(session: WriteSession, row: StoredRow, values: Datum[], rowNumber: number): ValueOrPromise<boolean> {
+    if (isSameRow(row.values, values)) return false;
+    this.complete(session, values, rowNumber);
+    return this.overwrite(session, row, values);
+  }
+
+  /** Like `update`, for values that are complete and checked. It fires no triggers and returns true. */
+  overwrite(session: WriteSession, row: StoredRow, values: readonly Datum[]): ValueOrPromise<boolean> {
+    this.#others.homeOf(this.table).statistics.updated(this.table.id, 1);
+    const replaced = this.#replace(session, firstStep(this.table, row, values));
+    if (this.rules.autoIncrement === undefined) return isPromise(replaced) ? replaced.then(() => true) : true;
+    return chain(replaced, () => chain(this.#followId(row.values, values), () => true));
+  }
+
+  /** Advances AUTO_INCREMENT past an id that an UPDATE assigned. */
+  #followId(before: readonly Datum[], after: readonly Datum[]): ValueOrPromise<void> {
+    const { autoIncrement } = this.rules;
+    if (autoIncrement === undefined) return;
+    const id = after[autoIncrement.offset] ?? null;
+    if (id === null || id === before[autoIncrement.offset]) return;
+    const { ids } = this.#others.homeOf(this.table);
+    return chain(ids.release(this.#counter, wholeId(before[autoIncrement.offset] ?? 0)), () =>
+      ids.follow(this.table, counterOf(autoIncrement, wholeId(id))),
+    );
+  }
+
+  /** Deletes the rows, after reporting their largest id to the allocator. */
+  #removeRows(session: WriteSession, rows: readonly StoredRow[]): ValueOrPromise<void> {
+    const { autoIncrement } = this.rules;
+    if (autoIncrement === undefined || rows.length === 0) return this.writer.remove(session, rows);
+    let largest: number | bigint = 0;
+    for (const { values } of rows) {
+      const id = values[autoIncrement.offset] as number | bigint | null;
+      if (id !== null && id > largest) largest = id;
+    }
+    const released = this.#others.homeOf(this.table).ids.release(this.#counter, wholeId(largest));
+    return chain(released, () => this.writer.remove(session, rows));
+  }
+
+  #replace(session: WriteSession, step: Step & { readonly after: readonly Datum[] }): ValueOrPromise<void> {
+    const { row, after: values } = step;
+    const handle = this.writer.codec.handleAfter(row.handle, values, session.zone);
+    this.#checkPartition(session, values);
+    const after: StoredRow = { handle, values };
+    if (!this.foreignKeys.isParentNeeded(session) && !this.foreignKeys.isReferenced(session)) {
+      const change = this.writer.claimChange(session, row, after);
+      if (isPromise(change)) return change.then((claimed) => this.writer.replace(session, claimed));
+      return this.writer.replace(session, change);
+    }
+    return this.#replaceRelated(session, after, step);
+  }
+
+  async #replaceRelated(session: WriteSession, after: StoredRow, step: Step): Promise<void> {
+    const { row, foreignKey } = step;
+    await this.#changeChildren(session, step);
+    const change = await this.writer.claimChange(session, row, after);
+    // A row whose clustered key changes is new to all its indexes, so MySQL checks all its parents again.
+    const known =
+      after.handle === row.handle && keepsClusteredKey(this.table, row.values, after.values) ? row.values : undefined;
+    await this.foreignKeys.checkParents(session, after.values, known, foreignKey);
+    session.takeOrder(step.order);
+    this.writer.replace(session, change);
+  }
+
+  /**
+   * Call it once the statement has read and locked all rows that it changes. Their children are then searched as of
+   * now.
+   */
+  rowsAreLocked(session: WriteSession): ValueOrPromise<void> {
+    if (this.isWithoutChildren(session) || session.lockedSince !== undefined) return;
+    return chain(this.#currentTs(), (ts) => {
+      session.lockedSince = ts;
+    });
+  }
+
+  /** Returns whether no enforced foreign key references the table, so that deletions cannot cascade. */
+  isWithoutChildren(session: WriteSession): boolean {
+    return !this.foreignKeys.isReferenced(session);
+  }
+
+  /** Returns the changer of a table that references this one. */
+  childChanger(key: ChildKey): RowChanger {
+    return this.#others.of(key);
+  }
+
+  /** Returns whether changing the columns, or deleting a row, can neither lock nor read anything but that row. */
+  needsOnlyRow(columns?: ReadonlySet<number>): boolean {
+    const { table, foreignKeys } = this;
+    const isChanged = (offset: number): boolean => columns?.has(offset) !== false;
+    if (this.hasTriggers || foreignKeys.children.some(({ referenced }) => referenced.some(isChanged))) return false;
+    if (columns === undefined) return !this.writer.codec.hasUniqueIndex;
+    const uniqueParts = table.indexes.flatMap((index) => (index.unique || index.primary ? index.columns : []));
+    return !foreignKeys.refersWith(columns) && !uniqueParts.some(({ columnOffset }) => columns.has(columnOffset));
+  }
+
+  /** Returns whether a row change has no cascades or triggers. */
+  changesAlone(session: WriteSession): boolean {
+    return this.isWithoutChildren(session) && !this.hasTriggers;
+  }
+
+  /**
+   * With triggers, rows must change one by one, and a trigger's effects may be visible in rows that are still to be
+   * read.
+   */
+  get hasTriggers(): boolean {
+    const { triggers } = this;
+    return triggers.has('INSERT') || triggers.has('UPDATE') || triggers.has('DELETE');
+  }
+
+  /** Deletes rows that are already locked. Throws errors 1451 and 3008. For `afterTriggers`, see `update`. */
+  remove(session: WriteSession, rows: readonly StoredRow[], afterTriggers?: () => void): ValueOrPromise<void> {
+    if (this.triggers.has('DELETE')) return this.#removeTriggered(session, rows, afterTriggers);
+    if (this.isWithoutChildren(session)) return this.#removeRows(session, rows);
+    return this.#removeAll(session, rows);
+  }
+
+  async #removeTriggered(session: WriteSession, rows: readonly StoredRow[], afterTriggers?: () => void): Promise<void> {
+    for (const row of rows) {
+      await this.triggers.before(session, 'DELETE', row.values, undefined);
+      afterTriggers?.();
+      await this.#remove(session, firstStep(this.table, row, undefined));
+      await this.triggers.after(session, 'DELETE', row.values, undefined);
+      await session.pause();
+    }
+  }
+
+  async #removeAll(session: WriteSession, rows: readonly StoredRow[]): Promise<void> {
+    for (const row of rows) {
+      await this.#remove(session, firstStep(this.table, row, undefined));
+      await session.pause();
+    }
+  }
+
+  async #remove(session: WriteSession, step: Step): Promise<void> {
+    await this.#changeChildren(session, step);
+    session.takeOrder(step.order);
+    const remove = async (): Promise<void> => this.#removeRows(session, [step.row]);
+    // MySQL 8.0 refuses to delete a row that restricts itself, so a replica must apply this like a cascaded change.
+    await (step.depth === 0 && step.restrictsItself === true ? session.recordCascade(remove) : remove());
+    session.evaluation.checkInterrupted();
+  }
+
+  #currentTs(): ValueOrPromise<Ts> {
+    return this.#others.homeOf(this.table).storage.currentTs();
+  }
+
+  /** Applies the referential actions. Children are written before their parent in the transaction. */
+  #changeChildren(session: WriteSession, step: Step): ValueOrPromise<void> {
+    if (!this.foreignKeys.isReferenced(session)) return;
+    return step.depth > 0
+      ? this.#runActions(session, step)
+      : session.recordCascade(() => this.#runActions(session, step));
+  }
+
+  async #runActions(session: WriteSession, step: Step): Promise<void> {
+    const { row, after } = step;
+    let ts = step.depth > 0 ? undefined : session.lockedSince;
+    for (const key of this.foreignKeys.children) {
+      if (after !== undefined && !this.foreignKeys.changes(key, row.values, after)) continue;
+      ts ??= await this.#currentTs();
+      const action = after === undefined ? key.foreignKey.onDelete : key.foreignKey.onUpdate;
+      // Rows that this cascade is already deleting do not count, so search for one more than there can be of those.
+      const limit = isCascading(action) ? Number.POSITIVE_INFINITY : step.depth + 2;
+      const found = await this.foreignKeys.childrenOf(session, key, row.values, limit, ts, after);
+      const children = found.filter((child) => !isGoing(step, key.table, child));
+      if (children.length < found.length && !isCascading(action)) step.restrictsItself = true;
+      if (children.length === 0) continue;
+      if (!isCascading(action)) throw rowIsReferenced(session, key);
+      const changer = this.#others.of(key);
+      for (const child of children) {
+        await changer.#follow(session, key, child, step);
+        await session.pause();
+      }
+    }
+  }
+
+  /** Applies a parent's change (`cause`) to a row of this table. */
+  async #follow(session: WriteSession, key: ChildKey, found: StoredRow, cause: Step): Promise<void> {
+    // The cascades of a sibling row may already have changed or deleted this row.
+    const row = this.writer.current(session, found);
+    if (row === undefined) return;
+    const { foreignKey } = key;
+    const depth = cause.depth + 1;
+    if (depth >= MAX_CASCADE_DEPTH) throw sqlErrors.fkDepthExceeded(MAX_CASCADE_DEPTH);
+    const isCascade = (cause.after === undefined ? foreignKey.onDelete : foreignKey.onUpdate) === 'CASCADE';
+    const { statistics } = this.#others.homeOf(this.table);
+    const order = this.isWithoutChildren(session) ? undefined : session.orderAhead();
+    if (cause.after === undefined && isCascade) {
+      session.countRows(statistics, this.table, -1);
+      return this.#remove(session, { table: this.table, row, after: undefined, foreignKey, cause, depth, order });
+    }
+    if (isBeingUpdated(cause, this.table)) throw rowIsReferenced(session, key);
+    const after = row.values.slice();
+    key.own.forEach((offset, i) => {
+      const value = isCascade ? (cause.after?.[key.referenced[i] as number] ?? null) : null;
+      if (!fits(this.table, offset, value)) throw rowIsReferenced(session, key);
+      after[offset] = value;
+    });
+    for (const { offset, value } of generatedFrom(this.table, this.rules, key.own))
+      after[offset] = value(after, session.evaluation, 1);
+    statistics.updated(this.table.id, 1);
+    await this.#replace(session, { table: this.table, row, after, foreignKey, cause, depth, order });
+  }
+}
+
+/** Returns the generated columns that may depend on the given ones. The others could change with the time zone. */
+function generatedFrom({ columns }: TableInfo, rules: TableRules, offsets: readonly number[]): TableRules['generated'] {
+  const changed = [...offsets];
+  return rules.generated.filter(({ offset }) => {
+    const text = columns[offset]?.generated?.text.toLowerCase() ?? '';
+    const depends = changed.some((input) => text.includes(quoteIdentifier(columns[input]?.name.toLowerCase() ?? '')));
+    if (depends) changed.push(offset);
+    return depends;
+  });
+}
+
+/** The key by which InnoDB would order the table need not be its handle here. */
+function keepsClusteredKey(table: TableInfo, before: readonly Datum[], after: readonly Datum[]): boolean {
+  if (table.pkIsHandle) return true;
+  const key = table.indexes.find(({ primary }) => primary) ?? promotedKey(table);
+  return key?.columns.every(({ columnOffset: at }) => isSameValue(before[at] ?? null, after[at] ?? null)) ?? true;
+}
+
+function firstStep<After extends readonly Datum[] | undefined>(
+  table: TableInfo,
+  row: StoredRow,
+  after: After,
+): Step & { readonly after: After } {
+  return { table, row, after, foreignKey: undefined, cause: undefined, depth: 0 };
+}
+
+export function isCascading(action: ForeignKeyInfo['onDelete']): boolean {
+  return action === 'CASCADE' || action === 'SET NULL';
+}
+
+function isGoing(step: Step | undefined, table: TableInfo, { handle }: StoredRow): boolean {
+  for (let at = step; at !== undefined; at = at.cause) {
+    if (at.after === undefined && at.table.id === table.id && at.row.handle === handle) return true;
+  }
+  return false;
+}
+
+/**
+ * Detects an update cascade that returns to a table that it is already updating. It could loop forever, so MySQL
+ * rejects it.
+ */
+function isBeingUpdated(step: Step | undefined, table: TableInfo): boolean {
+  for (let at = step; at !== undefined; at = at.cause) {
+    if (at.after !== undefined && at.table.id === table.id) return true;
+  }
+  return false;
+}
+
+/** Returns whether a cascaded value fits. The parent's column may be longer, and the child's may be NOT NULL. */
+function fits(table: TableInfo, offset: number, value: Datum): boolean {
+  const type = table.columns[offset]?.type;
+  if (type === undefined) return false;
+  if (value === null) return type.nullable;
+  if (type.class === 'string' && typeof value === 'string')
+    return value.length <= type.length || [...value].length <= type.length;
+  return !(value instanceof Uint8Array) || type.class !== 'bytes' || value.length <= type.length;
+}

@@ -1,0 +1,120 @@
+/** Scans all records of a table, partition by partition. */
+
+import { isPromise, type KeyRange, type KvPair, type ValueOrPromise } from '../../../base/index.ts';
+import { type EvaluationContext, recordRange, recordRanges, type TableInfo } from '../../../engine/index.ts';
+import { type Reader, type Scanner, type Storage, TransactionError } from '../../../tikv-lite/index.ts';
+
+type ScanOptions = Parameters<Reader['scan']>[1];
+
+export function scanRecords(reader: Pick<Reader, 'scan'>, table: TableInfo, options: ScanOptions): Scanner {
+  const [first, ...others] = recordRanges(table);
+  return others.length === 0
+    ? reader.scan(first as KeyRange, options)
+    : new RangesScanner(reader, recordRanges(table), options);
+}
+
+/** This page size bypasses the store's cache of hot ranges, which a full scan would only evict. */
+const PAGE_PAIRS = 1024;
+
+/** Visits all pages, yields between them, and closes the scanner. */
+export async function eachPage(
+  scanner: Scanner,
+  evaluation: Pick<EvaluationContext, 'checkInterrupted' | 'yieldIfDue'>,
+  visit: (page: readonly KvPair[]) => ValueOrPromise<void>,
+): Promise<void> {
+  try {
+    for (let page = await scanner.next(PAGE_PAIRS); page.length > 0; page = await scanner.next(PAGE_PAIRS)) {
+      await visit(page);
+      evaluation.checkInterrupted();
+      await evaluation.yieldIfDue?.();
+    }
+  } finally {
+    scanner.close();
+  }
+}
+
+/**
+ * Presents a table's partitions as one range in key order, skipping the keys between them. This lets a caller resume a
+ * scan after a given key.
+ */
+export function recordsInKeyOrder(
+  reader: Reader,
+  table: TableInfo,
+): { readonly reader: Reader; readonly range: KeyRange } {
+  const ranges = recordRanges(table).toSorted((left, right) => (left.start < right.start ? -1 : 1));
+  const first = ranges[0] as KeyRange;
+  if (ranges.length === 1) return { reader, range: first };
+  const scan: Reader['scan'] = ({ start, end }, options) => {
+    const within = ranges.filter((range) => range.end === undefined || range.end > start);
+    const [next, ...others] = within;
+    const cut = next !== undefined && next.start < start ? [{ start, end: next.end }, ...others] : within;
+    return new RangesScanner(
+      reader,
+      cut.filter((range) => end === undefined || range.start < end),
+      options,
+    );
+  };
+  const joined: Reader = { get: (key) => reader.get(key), batchGet: (keys) => reader.batchGet(keys), scan };
+  return { reader: joined, range: { start: first.start, end: ranges.at(-1)?.end } };
+}
+
+class RangesScanner implements Scanner {
+  readonly #reader: Pick<Reader, 'scan'>;
+  readonly #ranges: readonly KeyRange[];
+  readonly #options: ScanOptions;
+  #at = 0;
+  #scanner: Scanner | undefined;
+
+  constructor(reader: Pick<Reader, 'scan'>, ranges: readonly KeyRange[], options: ScanOptions) {
+    this.#reader = reader;
+    this.#ranges = options.reverse === true ? ranges.toReversed() : ranges;
+    this.#options = options;
+  }
+
+  next(maxPairs: number): ValueOrPromise<readonly KvPair[]> {
+    for (;;) {
+      const range = this.#ranges[this.#at];
+      if (range === undefined) return [];
+      this.#scanner ??= this.#reader.scan(range, this.#options);
+      const pairs = this.#scanner.next(maxPairs);
+      if (isPromise(pairs)) return pairs.then((late) => (late.length > 0 ? late : this.#turn(maxPairs)));
+      if (pairs.length > 0) return pairs;
+      this.#endRange();
+    }
+  }
+
+  #turn(maxPairs: number): ValueOrPromise<readonly KvPair[]> {
+    this.#endRange();
+    return this.next(maxPairs);
+  }
+
+  #endRange(): void {
+    this.close();
+    this.#at++;
+  }
+
+  close(): void {
+    this.#scanner?.close();
+    this.#scanner = undefined;
+  }
+}
+
+export async function isEmptyRange(reader: Reader, range: KeyRange): Promise<boolean> {
+  const scanner = reader.scan(range, { limit: 1 });
+  try {
+    return (await scanner.next(1)).length === 0;
+  } finally {
+    scanner.close();
+  }
+}
+
+/** Initializes the store's row count for an empty table, so that even the first COUNT(*) needs no scan. */
+export async function countFromEmpty(storage: Storage, table: TableInfo): Promise<void> {
+  try {
+    const snapshot = storage.snapshot(await storage.currentTs());
+    const count = snapshot.countRecords?.(table.id);
+    if (count?.kind === 'wanted' && (await isEmptyRange(snapshot, recordRange(table.id)))) count.tell(0);
+  } catch (error) {
+    if (!(error instanceof TransactionError)) throw error;
+  }
+}

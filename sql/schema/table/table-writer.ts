@@ -1,0 +1,573 @@
+/**
+ * Translates row changes to key-value writes: the record, all index entries, and the duplicate checks for unique keys.
+ *
+ * Before a unique key is written, its latest version is locked ("claimed"), which also detects a duplicate.
+ * `putUnclaimed` instead defers that check to the commit. A unique key that is removed is locked too. Other
+ * transactions that want the key then wait until this one ends, and the commit never meets another transaction's lock.
+ */
+
+import { chain, isPromise, type Key, type ValueOrPromise } from '../../../base/index.ts';
+import {
+  type Datum,
+  type FieldType,
+  findTimeZone,
+  type Handle,
+  type IndexCodec,
+  type IndexEntry,
+  type IndexInfo,
+  type SqlError,
+  sqlErrors,
+  type TableInfo,
+  type TimeZone,
+  takeCodePoints,
+  textFunction,
+} from '../../../engine/index.ts';
+import {
+  type StatementOrder,
+  type Transaction,
+  TransactionError,
+  type TransactionErrorKind,
+} from '../../../tikv-lite/index.ts';
+import { isTemporaryTable } from '../catalog/temporary-ids.ts';
+import type { ArrayEntry } from './array-index.ts';
+import { isSameValue, type StoredRow } from './stored-row.ts';
+import { type TableCodec, tableCodec } from './table-codec.ts';
+import { claimAndRead, claimOrShare, shareDuplicate } from './unique-key-locks.ts';
+import { WORD_VALUE } from './word-index.ts';
+import { KEYS_PER_LOCK, type WriteSession } from './write-session.ts';
+
+/**
+ * A row to be inserted, with its index entries encoded once: one per index of the codec, followed by its `ArrayEntry`s.
+ */
+export interface NewRow extends StoredRow {
+  readonly entries: readonly IndexEntry[];
+}
+
+/** A pending update of a row. */
+export interface RowChange {
+  readonly before: StoredRow;
+  readonly after: StoredRow;
+  /** The entries to rewrite: those whose columns changed, or all of them if the handle changes. */
+  readonly entries: readonly EntryChange[];
+}
+
+interface EntryChange {
+  /** Undefined for a new array element. */
+  readonly before: Key | undefined;
+  /** Undefined if the index is delete-only, or the array element was removed. */
+  readonly after: IndexEntry | undefined;
+}
+
+/** A unique key that a row takes. */
+interface UniqueKey {
+  readonly key: Key;
+  /** Undefined for the record key. */
+  readonly index: IndexCodec | undefined;
+}
+
+/** Another row that has a unique key of a row to be written. */
+export interface Conflict {
+  readonly handle: Handle;
+  /** This is the table's last unique key. */
+  readonly isLast: boolean;
+  /** The row's record, if the conflict is on the record key and has locked it exclusively. */
+  readonly record: Uint8Array | undefined;
+  /** Returns error 1062 for this key. */
+  error(): SqlError;
+}
+
+const NO_ENTRIES: readonly ArrayEntry[] = [];
+const NOTE = new Uint8Array([1]);
+/** Rows that are decoded only to be encoded again must not pass through a zone with ambiguous hours. */
+const UTC = findTimeZone('+00:00') as TimeZone;
+
+/** The errors that mean that a key is taken by a row or locked by another transaction. */
+const IN_THE_WAY: ReadonlySet<TransactionErrorKind> = new Set(['key-exists', 'lock-not-available']);
+
+/** Returns the value that the transaction sees, including writes of the pipelined transactions before it. */
+async function valueAt(transaction: Transaction, key: Key): Promise<Uint8Array | undefined> {
+  const buffered = transaction.buffered(key);
+  return buffered === undefined ? await transaction.get(key) : (buffered ?? undefined);
+}
+
+export class TableWriter {
+  readonly table: TableInfo;
+  readonly codec: TableCodec;
+  readonly #hasRowId: boolean;
+  /** The table is temporary, so its changes are private and not logged. */
+  readonly #isOwn: boolean;
+  /** The table has indexes that other sessions write too. */
+  readonly #hasSharedIndexes: boolean;
+
+  constructor(table: TableInfo) {
+    this.table = table;
+    this.codec = tableCodec(table);
+    this.#hasRowId = !table.pkIsHandle && !table.isCommonHandle;
+    this.#isOwn = isTemporaryTable(table);
+    const { indexes, arrays, texts } = this.codec;
+    this.#hasSharedIndexes = !this.#isOwn && indexes.length + arrays.length + texts.length > 0;
+  }
+
+  encode(session: WriteSession, row: StoredRow): NewRow {
+    const { handle, values } = row;
+    const entries = this.codec.indexes.map((index) => index.encode(values, handle, session.zone));
+    if (this.codec.arrays.length === 0) return { handle, values, entries };
+    return { handle, values, entries: [...entries, ...this.#arrayEntries(row, session.zone)] };
+  }
+
+  #arrayEntries({ values, handle }: StoredRow, zone: TimeZone): readonly ArrayEntry[] {
+    const { arrays } = this.codec;
+    return arrays.length === 0 ? NO_ENTRIES : arrays.flatMap((array) => array.entries(values, handle, zone));
+  }
+
+  /** Locks the unique keys of the row. Throws 1062 when one is taken. */
+  claim(session: WriteSession, row: NewRow): ValueOrPromise<void> {
+    return this.#claim(session, row, this.uniqueKeys(row));
+  }
+
+  /**
+   * Locks the unique keys of the leading rows in one request per index, without waiting. It stops at the first row
+   * whose key an earlier row or this transaction already has. Returns the number of rows that `put` may now write. On
+   * any conflict it returns 0, and the caller inserts row by row to find the cause. Keys that were locked stay locked.
+   */
+  async claimAhead(session: WriteSession, rows: readonly NewRow[]): Promise<number> {
+    const { transaction, forUpdateTs } = session;
+    const claims = new Map<IndexCodec | undefined, Key[]>();
+    const claimed = new Set<Key>();
+    let count = 0;
+    for (const row of rows) {
+      const keys = this.uniqueKeys(row);
+      if (keys.some(({ key }) => claimed.has(key) || transaction.buffered(key) !== undefined)) break;
+      for (const { key, index } of keys) {
+        claimed.add(key);
+        const others = claims.get(index);
+        if (others === undefined) claims.set(index, [key]);
+        else others.push(key);
+      }
+      count++;
+    }
+    try {
+      for (const keys of claims.values())
+        await transaction.lockKeys(keys, { forUpdateTs, waitTimeoutMs: 0, shouldNotExist: true, returnValues: true });
+      return count;
+    } catch (error) {
+      if (!(error instanceof TransactionError) || !IN_THE_WAY.has(error.kind)) throw error;
+      return 0;
+    }
+  }
+
+  /** Writes a row whose unique keys are locked. */
+  put(session: WriteSession, row: NewRow): void {
+    const { transaction, zone } = session;
+    const order = this.#nextOrder(session);
+    this.#changeRecord(session, row.handle, this.codec.encodeRow(row.values, zone), order);
+    for (const { key, value } of row.entries) transaction.put(key, value);
+    this.#putWords(transaction, row, zone);
+    this.note(transaction, row.handle);
+  }
+
+  #nextOrder(session: WriteSession): StatementOrder {
+    if (this.#isOwn) return 0;
+    const order = session.nextOrder();
+    if (this.codec.dependsOnZone) session.recordTimeZone();
+    return order;
+  }
+
+  #changeRecord(session: WriteSession, handle: Handle, value: Uint8Array | undefined, order: StatementOrder): void {
+    const key = this.codec.recordKey(handle);
+    session.change(key, value, order);
+    if (this.#hasSharedIndexes) session.statement.transaction.noteWrite?.(this, key);
+  }
+
+  entriesOfRecord(key: Key, value: Uint8Array): ReadonlyMap<Key, Uint8Array> {
+    const { codec } = this;
+    const handle = codec.handleOf(key);
+    const values = codec.rowDecoder().decode(handle, value, UTC);
+    const entries = new Map<Key, Uint8Array>();
+    const encoded = codec.indexes.map((index) => index.encode(values, handle, UTC));
+    for (const entry of [...encoded, ...this.#arrayEntries({ handle, values }, UTC)])
+      entries.set(entry.key, entry.value);
+    for (const index of codec.texts) for (const word of index.keys(values, handle, UTC)) entries.set(word, WORD_VALUE);
+    return entries;
+  }
+
+  /** Whether `putUnclaimed` may write rows of the transaction. */
+  maySkipClaims({ transaction }: WriteSession): boolean {
+    return !this.#isOwn && transaction.insertUnlocked !== undefined;
+  }
+
+  /**
+   * Writes a row without locking its unique keys. The commit checks them, and fails with a write conflict on a
+   * duplicate. Throws that conflict now if an earlier row of the statement has the key.
+   */
+  putUnclaimed(session: WriteSession, row: NewRow): void {
+    const { transaction, zone } = session;
+    const { codec } = this;
+    const order = this.#nextOrder(session);
+    const record = codec.recordKey(row.handle);
+    const value = codec.encodeRow(row.values, zone);
+    if (this.#hasRowId) transaction.put(record, value, order);
+    else if (transaction.insertUnlocked?.(record, value, order) !== undefined) throw isTaken(record);
+    for (const { key, value, distinct } of row.entries) {
+      if (!distinct) transaction.put(key, value);
+      else if (transaction.buffered(key) !== undefined) throw isTaken(key);
+      else transaction.insertUnlocked?.(key, value);
+    }
+    this.#putWords(transaction, row, zone);
+    this.note(transaction, row.handle);
+  }
+
+  #putWords(transaction: Transaction, { values, handle }: StoredRow, zone: TimeZone): void {
+    for (const index of this.codec.texts)
+      for (const key of index.keys(values, handle, zone)) transaction.put(key, WORD_VALUE);
+  }
+
+  #deleteWords(transaction: Transaction, { values, handle }: StoredRow, zone: TimeZone): void {
+    for (const index of this.codec.texts) for (const key of index.keys(values, handle, zone)) transaction.delete(key);
+  }
+
+  /** Updates only the FULLTEXT entries whose word or count has changed. */
+  #replaceWords(transaction: Transaction, before: StoredRow, after: StoredRow, zone: TimeZone): void {
+    for (const index of this.codec.texts) {
+      if (before.handle === after.handle && !index.touches(before.values, after.values)) continue;
+      const gone = new Set(index.keys(before.values, before.handle, zone));
+      for (const key of index.keys(after.values, after.handle, zone))
+        if (!gone.delete(key)) transaction.put(key, WORD_VALUE);
+      for (const key of gone) transaction.delete(key);
+    }
+  }
+
+  /** Backfills the FULLTEXT entries of an existing row. */
+  addWords(transaction: Transaction, index: IndexInfo, row: StoredRow, zone: TimeZone): void {
+    const words = this.codec.texts.find((text) => text.index.id === index.id);
+    for (const key of words?.keys(row.values, row.handle, zone) ?? []) transaction.put(key, WORD_VALUE);
+  }
+
+  /** Records the row change for an online table copy, and orders it after the entries that an index backfill writes. */
+  note(transaction: Transaction, handle: Handle): void {
+    if (this.codec.isBeingIndexed) transaction.shareKeys?.();
+    const key = this.codec.noteKey(handle, transaction.startTs);
+    if (key !== undefined) transaction.put(key, NOTE);
+  }
+
+  /** Deletes a row from a shadow table that no statement can see yet. */
+  erase(transaction: Transaction, row: StoredRow, zone: TimeZone): void {
+    transaction.delete(this.codec.recordKey(row.handle));
+    for (const index of this.codec.indexes) transaction.delete(index.encodeKey(row.values, row.handle, zone));
+    for (const { key } of this.#arrayEntries(row, zone)) transaction.delete(key);
+    this.#deleteWords(transaction, row, zone);
+  }
+
+  /**
+   * Writes a row to a shadow table that no statement can see yet. Unique keys are checked but not locked. It is not a
+   * logged row change, so it has no order number. Throws error 1062.
+   */
+  async copy(transaction: Transaction, row: StoredRow, zone: TimeZone): Promise<void> {
+    const record = this.codec.recordKey(row.handle);
+    if (!this.#hasRowId && (await valueAt(transaction, record)) !== undefined) throw this.dupEntry(row, undefined);
+    transaction.put(record, this.codec.encodeRow(row.values, zone));
+    for (const index of this.codec.indexes) await this.addEntry(transaction, index, row, zone);
+    for (const entry of this.#arrayEntries(row, zone)) await this.#addEncoded(transaction, entry.index, row, entry);
+    this.#putWords(transaction, row, zone);
+  }
+
+  /** Backfills an existing row's entry in a new index. Throws error 1062. */
+  addEntry(transaction: Transaction, index: IndexCodec, row: StoredRow, zone: TimeZone): Promise<void> {
+    return this.#addEncoded(transaction, index, row, index.encode(row.values, row.handle, zone));
+  }
+
+  async #addEncoded(transaction: Transaction, index: IndexCodec, row: StoredRow, entry: IndexEntry): Promise<void> {
+    const { key, value, distinct } = entry;
+    const existing = distinct ? await valueAt(transaction, key) : undefined;
+    if (existing !== undefined && index.decodeHandle(key, existing) !== row.handle) throw this.dupEntry(row, index);
+    transaction.put(key, value);
+  }
+
+  /**
+   * Locks the unique keys that the update takes and gives up. `before` is already locked. Throws error 1062 on a
+   * duplicate.
+   */
+  claimChange(session: WriteSession, before: StoredRow, after: StoredRow): ValueOrPromise<RowChange> {
+    const { zone } = session;
+    const moves = before.handle !== after.handle;
+    const entries: EntryChange[] = [];
+    const given: Key[] = [];
+    const taken: UniqueKey[] = [];
+    if (moves) taken.push({ key: this.codec.recordKey(after.handle), index: undefined });
+    for (const index of this.codec.indexes) {
+      if (!moves && !touchesIndex(index, before.values, after.values)) continue;
+      const old = index.encodeKey(before.values, before.handle, zone);
+      const next = index.encode(after.values, after.handle, zone);
+      entries.push({ before: old, after: next });
+      if (!index.index.unique) continue;
+      const isDistinct = index.index.columns.every(
+        ({ columnOffset }) => (before.values[columnOffset] ?? null) !== null,
+      );
+      if (isDistinct && session.transaction.buffered(old) === undefined) given.push(old);
+      if (next.distinct && next.key !== old) taken.push({ key: next.key, index });
+    }
+    for (const index of this.codec.fading) {
+      if (!moves && !touchesIndex(index, before.values, after.values)) continue;
+      entries.push({ before: index.encodeKey(before.values, before.handle, zone), after: undefined });
+    }
+    const change: RowChange = { before, after, entries };
+    if (this.codec.arrays.length > 0) this.#changeElements(session, change, { entries, given, taken });
+    if (given.length === 0 && taken.length === 0) return change;
+    const locked = given.length === 0 ? undefined : this.#lock(session, given);
+    return chain(locked, () => chain(this.#claim(session, after, taken), () => change));
+  }
+
+  /** Adds the entry changes for array elements that are added, removed or point to a new handle. */
+  #changeElements(
+    { zone, transaction }: WriteSession,
+    { before, after }: RowChange,
+    into: { readonly entries: EntryChange[]; readonly given: Key[]; readonly taken: UniqueKey[] },
+  ): void {
+    const old = new Map(this.#arrayEntries(before, zone).map((entry) => [entry.key, entry]));
+    const leave = ({ key, distinct }: ArrayEntry, next: ArrayEntry | undefined): void => {
+      into.entries.push({ before: key, after: next });
+      if (distinct && transaction.buffered(key) === undefined) into.given.push(key);
+    };
+    for (const next of this.#arrayEntries(after, zone)) {
+      const same = old.get(next.key);
+      old.delete(next.key);
+      if (same === undefined) {
+        into.entries.push({ before: undefined, after: next });
+        if (next.distinct) into.taken.push({ key: next.key, index: next.index });
+      } else if (!same.value.equals(next.value)) leave(same, next);
+    }
+    for (const entry of old.values()) leave(entry, undefined);
+  }
+
+  /**
+   * Writes an update whose keys are locked. If the handle changes, both records get the same order number, because they
+   * are one change.
+   */
+  replace(session: WriteSession, { before, after, entries }: RowChange): void {
+    const { transaction, zone } = session;
+    const order = this.#nextOrder(session);
+    if (before.handle !== after.handle) this.#changeRecord(session, before.handle, undefined, order);
+    this.#changeRecord(session, after.handle, this.codec.encodeRow(after.values, zone), order);
+    this.note(transaction, after.handle);
+    if (before.handle !== after.handle) this.note(transaction, before.handle);
+    for (const { before: old, after: next } of entries) {
+      if (old !== undefined && old !== next?.key) transaction.delete(old);
+      if (next !== undefined) transaction.put(next.key, next.value);
+    }
+    if (this.codec.texts.length > 0) this.#replaceWords(transaction, before, after, zone);
+  }
+
+  /** Deletes rows that are already locked, in batches. */
+  remove(session: WriteSession, rows: readonly StoredRow[]): ValueOrPromise<void> {
+    return this.#removeFrom(session, rows, 0);
+  }
+
+  #removeFrom(session: WriteSession, rows: readonly StoredRow[], first: number): ValueOrPromise<void> {
+    for (let at = first; at < rows.length; at += KEYS_PER_LOCK) {
+      const next = at + KEYS_PER_LOCK;
+      const some = rows.length <= KEYS_PER_LOCK ? rows : rows.slice(at, next);
+      const removed = this.#removeTogether(session, some);
+      if (next >= rows.length) return removed;
+      const pending = isPromise(removed) ? removed : session.evaluation.yieldIfDue?.();
+      if (pending !== undefined) return pending.then(() => this.#removeFrom(session, rows, next));
+    }
+  }
+
+  #removeTogether(session: WriteSession, rows: readonly StoredRow[]): ValueOrPromise<void> {
+    const keys = this.codec.hasUniqueIndex ? rows.flatMap((row) => this.heldKeys(session, row)) : [];
+    const locked = keys.length === 0 ? undefined : this.#lock(session, keys);
+    return chain(locked, () => {
+      for (const row of rows) this.#deleteRow(session, row);
+      session.evaluation.checkInterrupted();
+    });
+  }
+
+  #deleteRow(session: WriteSession, row: StoredRow): void {
+    const { transaction, zone } = session;
+    const order = this.#nextOrder(session);
+    this.#changeRecord(session, row.handle, undefined, order);
+    this.note(transaction, row.handle);
+    for (const index of this.codec.indexes) {
+      transaction.delete(index.encodeKey(row.values, row.handle, zone));
+    }
+    for (const index of this.codec.fading) {
+      transaction.delete(index.encodeKey(row.values, row.handle, zone));
+    }
+    for (const { key } of this.#arrayEntries(row, zone)) transaction.delete(key);
+    this.#deleteWords(transaction, row, zone);
+  }
+
+  /**
+   * Returns the row's current values, which a cascade or another target of the statement may have changed since it was
+   * read. Returns undefined if it was deleted.
+   */
+  current(session: WriteSession, row: StoredRow): StoredRow | undefined {
+    const value = session.transaction.buffered(this.codec.recordKey(row.handle));
+    if (value === undefined) return row;
+    return value === null ? undefined : this.decode(session, row.handle, value);
+  }
+
+  /**
+   * Returns the rows that conflict with `row`, one per unique key or only the first, for IGNORE, REPLACE and ON
+   * DUPLICATE KEY UPDATE. Keys are checked in index order, primary key first, and stay locked. With `isKept` the caller
+   * does not change a conflicting row, so its key gets a shared lock.
+   */
+  async conflicts(
+    session: WriteSession,
+    row: NewRow,
+    { all, isKept }: { readonly all: boolean; readonly isKept: boolean },
+  ): Promise<Conflict[]> {
+    const { transaction, locks } = session;
+    const read = isKept && locks.hasSharedLocks && !this.#isOwn ? claimOrShare : claimAndRead;
+    const conflicts: Conflict[] = [];
+    // Each element of an array may conflict with another row.
+    const hasUniqueArray = this.codec.arrays.some(({ index }) => index.unique);
+    const lastUnique = hasUniqueArray ? null : this.codec.indexes.findLast(({ index }) => index.unique);
+    for (const { key, index } of this.uniqueKeys(row)) {
+      const buffered = transaction.buffered(key);
+      const value = buffered === undefined ? await read(locks, key) : buffered;
+      if (value === undefined || value === null) continue;
+      const handle = index === undefined ? this.codec.handleOf(key) : index.decodeHandle(key, value);
+      // An index that is still being built may yet be rolled back, so it must not cause a row to be replaced or
+      // updated.
+      const isUnfinished = index !== undefined && index.index.state !== 'public';
+      if (isUnfinished && conflicts.some((conflict) => conflict.handle === handle)) continue;
+      if (isUnfinished) throw this.dupEntry(row, index);
+      const record = index === undefined && read === claimAndRead ? value : undefined;
+      conflicts.push({ handle, record, isLast: index === lastUnique, error: () => this.dupEntry(row, index) });
+      if (!all) break;
+    }
+    return conflicts;
+  }
+
+  /** Like `read`, for the row of a conflict. */
+  readConflict(
+    session: WriteSession,
+    { handle, record }: Conflict,
+    failsIfChanged = false,
+  ): ValueOrPromise<StoredRow | undefined> {
+    if (record === undefined) return this.read(session, handle, failsIfChanged);
+    return this.current(session, this.decode(session, handle, record));
+  }
+
+  /** Locks and reads the row at `handle`. Returns undefined if it does not exist. */
+  read(session: WriteSession, handle: Handle, failsIfChanged = false): ValueOrPromise<StoredRow | undefined> {
+    const key = this.codec.recordKey(handle);
+    const buffered = session.transaction.buffered(key);
+    if (buffered !== undefined) return buffered === null ? undefined : this.decode(session, handle, buffered);
+    const locked = session.transaction.lockKeys([key], {
+      forUpdateTs: session.forUpdateTs,
+      waitTimeoutMs: session.waitTimeoutMs,
+      returnValues: true,
+      failsIfChanged,
+      onlyIfExists: !session.locks.locksGaps || session.locks.hasSharedLocks,
+    });
+    return chain(locked, ({ values }) => {
+      const value = values.get(key);
+      return value === undefined ? undefined : this.decode(session, handle, value);
+    });
+  }
+
+  decode(session: WriteSession, handle: Handle, value: Uint8Array): StoredRow {
+    return { handle, values: this.codec.rowDecoder().decode(handle, value, session.zone) };
+  }
+
+  /** Returns the row's unique keys in index order, with the record key first. */
+  uniqueKeys(row: NewRow): UniqueKey[] {
+    const keys: UniqueKey[] = [];
+    if (!this.#hasRowId) keys.push({ key: this.codec.recordKey(row.handle), index: undefined });
+    if (!this.codec.hasUniqueIndex) return keys;
+    for (let i = 0; i < row.entries.length; i++) {
+      const entry = row.entries[i] as IndexEntry;
+      if (entry.distinct) keys.push({ key: entry.key, index: this.codec.indexes[i] ?? (entry as ArrayEntry).index });
+    }
+    return keys;
+  }
+
+  /**
+   * Returns the unique index keys that deleting `row` removes, except those that the transaction has already written.
+   */
+  heldKeys(session: WriteSession, row: StoredRow): Key[] {
+    const keys: Key[] = [];
+    for (const index of this.codec.indexes) {
+      if (!index.index.unique) continue;
+      const entry = index.encode(row.values, row.handle, session.zone);
+      if (entry.distinct && session.transaction.buffered(entry.key) === undefined) keys.push(entry.key);
+    }
+    for (const { key, distinct } of this.#arrayEntries(row, session.zone))
+      if (distinct && session.transaction.buffered(key) === undefined) keys.push(key);
+    return keys;
+  }
+
+  #lock(session: WriteSession, keys: readonly Key[]): ValueOrPromise<unknown> {
+    const { transaction, forUpdateTs, waitTimeoutMs } = session;
+    return transaction.lockKeys(keys, { forUpdateTs, waitTimeoutMs });
+  }
+
+  /** Locks the keys and makes sure that no row has them. */
+  #claim(session: WriteSession, row: StoredRow, keys: readonly UniqueKey[]): ValueOrPromise<void> {
+    const open: Key[] = [];
+    for (const [i, { key, index }] of keys.entries()) {
+      const buffered = session.transaction.buffered(key);
+      if (buffered === undefined) open.push(key);
+      else if (buffered !== null) {
+        // A row of this transaction has the key, but a duplicate on an earlier key is reported first.
+        const earlier = open.length === 0 ? undefined : this.#claim(session, row, keys.slice(0, i));
+        return chain(earlier, () => {
+          throw this.dupEntry(row, index);
+        });
+      }
+    }
+    if (open.length === 0) return;
+    const fail = (error: unknown): ValueOrPromise<void> => {
+      if (!(error instanceof TransactionError)) throw error;
+      // The key is newer than the transaction. Running the whole statement again would repeat its side effects.
+      if (error.kind === 'write-conflict' && session.locks.isStale)
+        return chain(session.locks.refresh(), () => this.#claim(session, row, keys));
+      if (error.kind !== 'key-exists') throw error;
+      const taken = keys.find(({ key }) => key === error.key) ?? keys.find(({ key }) => open.includes(key));
+      return chain(taken && shareDuplicate(session, taken.key), () => {
+        throw this.dupEntry(row, taken?.index);
+      });
+    };
+    try {
+      const locked = session.transaction.lockKeys(open, {
+        forUpdateTs: session.forUpdateTs,
+        waitTimeoutMs: session.waitTimeoutMs,
+        shouldNotExist: true,
+        returnValues: true,
+      });
+      return locked instanceof Promise ? locked.then(() => undefined, fail) : undefined;
+    } catch (error) {
+      return fail(error);
+    }
+  }
+
+  /** Returns error 1062 for a key of `row`. An undefined `index` means the record key. */
+  dupEntry(row: StoredRow, index: IndexCodec | undefined): SqlError {
+    const { table } = this;
+    const key = index?.index ?? table.indexes.find(({ primary }) => primary);
+    return sqlErrors.dupEntry(this.#keyText(row, key?.columns ?? []), `${table.name}.${key?.name ?? 'PRIMARY'}`);
+  }
+
+  #keyText(row: StoredRow, parts: IndexInfo['columns']): string {
+    return parts
+      .map(({ columnOffset, prefixLength }) => {
+        const value = row.values[columnOffset] ?? null;
+        if (value === null) return 'NULL';
+        const text = textFunction(this.table.columns[columnOffset]?.type as FieldType)(value);
+        return prefixLength < 0 ? text : takeCodePoints(text, prefixLength);
+      })
+      .join('-');
+  }
+}
+
+function isTaken(key: Key): TransactionError {
+  return new TransactionError('write-conflict', 'an earlier row of the statement has the same unique key', key);
+}
+
+function touchesIndex(index: IndexCodec, before: readonly Datum[], after: readonly Datum[]): boolean {
+  return index.index.columns.some(
+    ({ columnOffset }) => !isSameValue(before[columnOffset] ?? null, after[columnOffset] ?? null),
+  );
+}

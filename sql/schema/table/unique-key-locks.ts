@@ -1,0 +1,50 @@
+/** The locks of duplicate key checks. A free key is locked exclusively, for the row that is about to take it. */
+
+import { chain, type Key, type ValueOrPromise } from '../../../base/index.ts';
+import { TransactionError } from '../../../tikv-lite/index.ts';
+import { LockingReader } from './locking-reader.ts';
+import { changedWhileLocking, type StatementLocks } from './statement-locks.ts';
+import type { WriteSession } from './write-session.ts';
+
+/** Locks the key exclusively and returns its value, for a statement that changes the row which has the key. */
+export async function claimAndRead(locks: StatementLocks, key: Key): Promise<Uint8Array | undefined> {
+  const { transaction, forUpdateTs, waitTimeoutMs, readsMore } = locks;
+  const options = { forUpdateTs, waitTimeoutMs, returnValues: true, failsIfChanged: readsMore };
+  return (await transaction.lockKeys([key], options)).values.get(key);
+}
+
+/** Like `claimAndRead`, but a key that exists gets a shared lock, for a statement that leaves its row alone. */
+export async function claimOrShare(locks: StatementLocks, key: Key): Promise<Uint8Array | undefined> {
+  const { transaction, waitTimeoutMs } = locks;
+  const shared = locks.sharedValue(key);
+  if (shared !== undefined) return shared;
+  for (;;) {
+    try {
+      await transaction.lockKeys([key], {
+        forUpdateTs: locks.latest.ts,
+        waitTimeoutMs,
+        shouldNotExist: true,
+        returnValues: true,
+      });
+      return undefined;
+    } catch (error) {
+      if (!(error instanceof TransactionError) || (error.kind !== 'key-exists' && error.kind !== 'write-conflict'))
+        throw error;
+      // The key exists in a version that the statement's view does not have.
+      if (error.kind === 'write-conflict') await locks.advanceToNow();
+    }
+    const value = await new LockingReader(locks, { mode: 'shared', isCheck: true }).get(key);
+    if (value !== undefined) return value;
+  }
+}
+
+/** Keeps the key that has caused error 1062 until the transaction ends, so that the client can still read its row. */
+export function shareDuplicate({ locks, statement }: WriteSession, key: Key): ValueOrPromise<void> {
+  if (statement.transaction.isAutocommit || !locks.protectsRanges) return undefined;
+  const { transaction, forUpdateTs, waitTimeoutMs } = locks;
+  if (locks.hasSharedLocks) return locks.shareKeys([key], waitTimeoutMs);
+  const options = { forUpdateTs, waitTimeoutMs, isShared: true, returnValues: true, onlyIfExists: true };
+  return chain(transaction.lockKeys([key], options), ({ values }) => {
+    if (!values.has(key)) throw changedWhileLocking();
+  });
+}

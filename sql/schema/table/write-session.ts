@@ -1,0 +1,234 @@
+/**
+ * The state that one statement's writes share: the transaction, the lock timestamp, and the order of changes for the
+ * binlog.
+ */
+
+import type { Key, Ts } from '../../../base/index.ts';
+import type { EvaluationContext, TableInfo, TimeZone } from '../../../engine/index.ts';
+import type { StatementOrder, Transaction } from '../../../tikv-lite/index.ts';
+import type { ChangeNotes, NotedSession } from '../../statement/binlog-metadata.ts';
+import type { RowCounts, StatementContext } from '../../statement/statement-context.ts';
+import { binlogNoteKey, writeBinlogNote } from '../catalog/binlog-records.ts';
+import type { StatementLocks } from './statement-locks.ts';
+
+/** The number of keys per lock request, small enough not to block the event loop. */
+export const KEYS_PER_LOCK = 256;
+
+/**
+ * The maximum number of rows between yield checks. It starts lower, because checks or generated columns can make rows
+ * slow.
+ */
+const MAX_ROWS_PER_LOOK = 16;
+
+export function checksForeignKeys(statement: StatementContext): boolean {
+  const { value } = statement.variable('foreign_key_checks');
+  return value !== 0 && value !== 'OFF';
+}
+
+export class WriteSession {
+  readonly statement: StatementContext;
+  readonly evaluation: EvaluationContext;
+  readonly transaction: Transaction;
+  readonly waitTimeoutMs: number;
+  readonly zone: TimeZone;
+  readonly locks: StatementLocks;
+  /** The timestamp by which all target rows were locked, if they were all read first. */
+  lockedSince: Ts | undefined;
+  /** The value of @@time_zone that `zone` stands for, if it is not the session's. */
+  zoneName: string | undefined;
+  /** The key of the statement's `ZoneNote`. */
+  #zoneKey: Key | undefined;
+  /** The orders that the running cascade has used. */
+  #cascade: { first: StatementOrder | undefined; last: StatementOrder } | undefined;
+  #hasChanged: boolean;
+  #firstOrder: StatementOrder = 0;
+  #lastOrder: StatementOrder = 0;
+  #notes: ChangeNotes | undefined;
+  #repeatsOrder = false;
+  #keptOrder: StatementOrder | undefined;
+  #session: NotedSession | undefined;
+  #checksForeignKeys: boolean | undefined;
+  /** The statement's binlog metadata, if it overrides the session's. */
+  #about: ChangeNotes['statement'];
+  #steps = 0;
+  #rowsPerLook = 2;
+
+  /** `goesOn` means that an earlier WriteSession has changed rows for the same statement. */
+  constructor(statement: StatementContext, evaluation: EvaluationContext, locks: StatementLocks, goesOn = false) {
+    this.#hasChanged = goesOn;
+    if (goesOn) {
+      this.#notes = statement.changeNotes;
+      if (statement.outermost !== undefined) statement.outermost.firstWrites = this;
+    }
+    this.statement = statement;
+    this.evaluation = evaluation;
+    this.transaction = locks.transaction;
+    this.locks = locks;
+    this.waitTimeoutMs = locks.waitTimeoutMs;
+    this.zone = evaluation.timeZone;
+  }
+
+  get forUpdateTs(): Ts {
+    return this.locks.forUpdateTs;
+  }
+
+  get checksForeignKeys(): boolean {
+    this.#checksForeignKeys ??= checksForeignKeys(this.statement);
+    return this.#checksForeignKeys;
+  }
+
+  /**
+   * Disables foreign key checks regardless of the session, and records that in the binlog. The source has already
+   * checked the rows.
+   */
+  skipForeignKeys(): void {
+    this.#checksForeignKeys = false;
+    this.#about = { kind: 'statement', ...this.statement.changeNotes?.statement, skipsForeignKeys: true };
+  }
+
+  /** Changes a table's estimated row count. A rollback undoes the change. */
+  countRows(statistics: RowCounts, { id }: TableInfo, rows: number): void {
+    statistics.add(id, rows);
+    this.statement.transaction.noteRowCount?.(statistics, id, rows);
+  }
+
+  /**
+   * Records which columns of `table` the statement assigns, if the binlog needs that. Call it before the first change.
+   * Undefined `offsets` means that there is no column list.
+   */
+  gives(table: TableInfo, offsets: Iterable<number> | undefined, inserts = false): void {
+    const note = this.statement.changeNotes;
+    if (note?.statement?.rowImage === undefined || note.session?.tellsWrites !== true) return;
+    // Triggers and functions share this statement's record, and may assign other columns.
+    if (this.statement.outermost?.lockedTables !== undefined) return;
+    const about = this.#about ?? note.statement;
+    const ids = offsets === undefined ? 'all' : Array.from(offsets, (offset) => table.columns[offset]?.id ?? 0);
+    this.#about = { ...about, ...(inserts ? { inserts } : {}), given: { ...about.given, [table.id]: ids } };
+  }
+
+  /** Records that the statement may replace rows of a table that foreign keys reference. */
+  replaces(): void {
+    const note = this.statement.changeNotes;
+    if (note?.session?.tellsWrites !== true) return;
+    this.#about = { kind: 'statement', ...(this.#about ?? note.statement), replaces: true };
+  }
+
+  /**
+   * Call it after each row. Returns a promise if the statement should yield, and throws if it was killed or timed out.
+   * `isSlow` means that a single row may take long.
+   */
+  pause(isSlow = false): Promise<void> | undefined {
+    if (++this.#steps < this.#rowsPerLook && !isSlow) return undefined;
+    this.#steps = 0;
+    this.evaluation.checkInterrupted();
+    const turn = this.evaluation.yieldIfDue?.();
+    this.#rowsPerLook = turn === undefined ? Math.min(2 * this.#rowsPerLook, MAX_ROWS_PER_LOOK) : 1;
+    return turn;
+  }
+
+  /** Returns the order number for the next row change. */
+  nextOrder(): StatementOrder {
+    if (!this.#hasChanged) {
+      this.#hasChanged = true;
+      this.#begin();
+    }
+    if (this.#keptOrder !== undefined) {
+      this.#lastOrder = this.#keptOrder;
+      this.#keptOrder = undefined;
+      return this.#lastOrder;
+    }
+    if (!this.#repeatsOrder) this.#lastOrder = this.transaction.nextOrder();
+    this.#repeatsOrder = false;
+    if (this.#cascade !== undefined) {
+      this.#cascade.first ??= this.#lastOrder;
+      this.#cascade.last = this.#lastOrder;
+    }
+    // Write the metadata with the first change, and again if IGNORE has rolled both back.
+    if (this.#notes !== undefined && this.#lastOrder === this.#firstOrder + 1) this.#writeNotes(this.#notes);
+    return this.#lastOrder;
+  }
+
+  /** Runs the foreign key actions of one row, and records for the binlog which changes they make. */
+  async recordCascade(runActions: () => Promise<void>): Promise<void> {
+    this.#cascade = { first: undefined, last: 0 };
+    try {
+      await runActions();
+      const { first, last: lastOrder } = this.#cascade;
+      if (first !== undefined && this.#isLogged())
+        writeBinlogNote(this.transaction, first, { kind: 'cascade', lastOrder });
+    } finally {
+      this.#cascade = undefined;
+    }
+  }
+
+  /** Records for the binlog that the last change depends on the time zone. */
+  recordTimeZone(): void {
+    const { transaction } = this;
+    // IGNORE may have rolled the record back together with a row.
+    if (!this.#isLogged() || (this.#zoneKey !== undefined && transaction.buffered(this.#zoneKey) !== undefined)) return;
+    const note = { kind: 'zone', name: this.zoneName ?? String(this.statement.variable('time_zone').value) } as const;
+    const order = this.#firstOrder > 0 ? this.#firstOrder : this.#lastOrder;
+    this.#zoneKey = binlogNoteKey({ startTs: transaction.startTs, order }, note);
+    writeBinlogNote(transaction, order, note);
+  }
+
+  /** The writes of triggers and functions belong to the statement that invoked them. */
+  #begin(): void {
+    const { outermost } = this.statement;
+    const first = outermost?.firstWrites;
+    if (first instanceof WriteSession && first.transaction === this.transaction) {
+      this.#notes = first.#notes;
+      this.#session = first.#session;
+      this.#firstOrder = first.#firstOrder;
+      return;
+    }
+    this.#notes = this.statement.changeNotes;
+    this.#session = this.#notes?.session?.noted(this.evaluation.usesTimeZone === true);
+    this.#firstOrder = this.transaction.beginStatement(this.#session?.number);
+    if (outermost !== undefined) outermost.firstWrites = this;
+  }
+
+  /**
+   * Reserves an order number for a row that is written after its cascades but logged before them. Returns undefined if
+   * the binlog format logs changes in write order.
+   */
+  orderAhead(): StatementOrder | undefined {
+    const notes = this.#hasChanged ? this.#notes : this.statement.changeNotes;
+    return notes?.session?.putsParentsFirst === true ? this.nextOrder() : undefined;
+  }
+
+  /** Gives the next change the order number that `orderAhead` reserved. */
+  takeOrder(order: StatementOrder | undefined): void {
+    this.#keptOrder = order;
+  }
+
+  #writeNotes({ transaction, statement }: ChangeNotes): void {
+    const session = this.#session;
+    if (session?.number === 0 && this.transaction.activity?.writeCount === 0)
+      writeBinlogNote(this.transaction, this.#firstOrder, { kind: 'begin', settings: session.settings });
+    if (transaction !== undefined) writeBinlogNote(this.transaction, 0, transaction);
+    const locked = this.#notes?.session?.tellsLocked === true ? this.statement.outermost?.lockedTables : undefined;
+    const about = this.#about ?? statement;
+    if (locked !== undefined)
+      writeBinlogNote(this.transaction, this.#firstOrder, { kind: 'statement', ...about, locked });
+    else if (about !== undefined) writeBinlogNote(this.transaction, this.#firstOrder, about);
+  }
+
+  #isLogged(): boolean {
+    return this.#notes !== undefined && this.#notes.transaction?.isHidden !== true;
+  }
+
+  /** Gives the next change the same order number as the last one, because the new row replaces the deleted one. */
+  repeatOrder(): void {
+    this.#repeatsOrder = true;
+  }
+
+  /** Writes a row's record, or deletes it if `value` is undefined. */
+  change(key: Key, value: Uint8Array | undefined, order: StatementOrder): void {
+    const { transaction } = this;
+    const earlier = value === undefined ? transaction.delete(key, order) : transaction.put(key, value, order);
+    if (earlier?.order === undefined || earlier.order === order || !this.#isLogged()) return;
+    // Only the last write of a key is committed, so the earlier version is saved for the binlog.
+    writeBinlogNote(transaction, earlier.order, { kind: 'image', key, value: earlier.value ?? undefined });
+  }
+}

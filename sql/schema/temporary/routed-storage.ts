@@ -1,0 +1,318 @@
+/**
+ * Routes the keys of temporary tables to the session's own storage and all other keys to the cluster's. The table id
+ * decides. Each call concerns one table, so a list of keys is routed by its first key.
+ * A transaction commits in the cluster first, because only that commit can fail.
+ */
+
+import type { Key, KeyRange, Ts, ValueOrPromise } from '../../../base/index.ts';
+import { tablePrefix } from '../../../engine/index.ts';
+import {
+  type BulkWrite,
+  type BulkWriteOptions,
+  type Checkpoint,
+  type ConflictBackOff,
+  type DagSelect,
+  type DagStream,
+  type EarlierWrite,
+  type LockOptions,
+  type LockResult,
+  type PreparedLocks,
+  type Reader,
+  type ReadOptions,
+  type Scanner,
+  type ScanOptions,
+  type Snapshot,
+  type StatementOrder,
+  type Storage,
+  type Transaction,
+  TransactionalBulkWrite,
+  type TransactionOptions,
+  type TransactionRanges,
+} from '../../../tikv-lite/index.ts';
+import { FIRST_TEMPORARY_ID } from '../catalog/temporary-ids.ts';
+import type { TemporaryStorage, TemporaryTransaction } from './temporary-storage.ts';
+
+const FIRST_TEMPORARY_KEY = tablePrefix(FIRST_TEMPORARY_ID as Parameters<typeof tablePrefix>[0]);
+
+function isTemporary(key: Key | undefined): boolean {
+  return key !== undefined && key >= FIRST_TEMPORARY_KEY;
+}
+
+class RoutedReader implements Reader {
+  readonly #main: Reader;
+  readonly #own: Reader;
+
+  constructor(main: Reader, own: Reader) {
+    this.#main = main;
+    this.#own = own;
+  }
+
+  #of(key: Key | undefined): Reader {
+    return isTemporary(key) ? this.#own : this.#main;
+  }
+
+  get(key: Key): ValueOrPromise<Uint8Array | undefined> {
+    return this.#of(key).get(key);
+  }
+
+  batchGet(keys: readonly Key[], maxBytes?: number): ValueOrPromise<Map<Key, Uint8Array>> {
+    return this.#of(keys[0]).batchGet(keys, maxBytes);
+  }
+
+  scan(range: KeyRange, options: ScanOptions): Scanner {
+    return this.#of(range.start).scan(range, options);
+  }
+
+  select(request: DagSelect): DagStream | undefined {
+    return this.#of(request.ranges[0]?.start).select?.(request);
+  }
+}
+
+export class RoutedStorage implements Storage {
+  readonly isTikv: boolean;
+  readonly pushesDown: boolean;
+  readonly coprocessor: Storage['coprocessor'];
+  readonly #main: Storage;
+  readonly #own: TemporaryStorage;
+
+  constructor(main: Storage, own: TemporaryStorage) {
+    this.isTikv = main.isTikv === true;
+    this.pushesDown = main.pushesDown === true;
+    this.coprocessor = main.coprocessor;
+    this.#main = main;
+    this.#own = own;
+  }
+
+  currentTs(): ValueOrPromise<Ts> {
+    return this.#main.currentTs();
+  }
+
+  snapshot(ts: Ts, reads?: ReadOptions): Snapshot {
+    const main = this.#main.snapshot(ts, reads);
+    const reader = new RoutedReader(main, this.#own.snapshot(ts));
+    return {
+      ts,
+      hold: () => main.hold(),
+      get: (key) => reader.get(key),
+      batchGet: (keys, maxBytes) => reader.batchGet(keys, maxBytes),
+      scan: (range, options) => reader.scan(range, options),
+      select: (request) => reader.select(request),
+    };
+  }
+
+  begin(startTs: Ts, options: TransactionOptions): Transaction {
+    return this.join(this.#main.begin(startTs, options));
+  }
+
+  /** Extends a running cluster transaction to the session's temporary tables. */
+  join(transaction: Transaction): Transaction {
+    return new RoutedTransaction(transaction, this.#own.begin(transaction.startTs, transaction));
+  }
+
+  /** Extends a reader to the session's temporary tables. */
+  joinReader(reader: Reader): Reader {
+    return new RoutedReader(reader, this.#own.begin(this.#own.currentTs(), { mode: 'pessimistic' }));
+  }
+
+  getLatest(key: Key, checkInterrupted?: () => void): ValueOrPromise<Uint8Array | undefined> {
+    return isTemporary(key) ? this.#own.getLatest(key) : this.#main.getLatest(key, checkInterrupted);
+  }
+
+  newBackOff(): ConflictBackOff | undefined {
+    return this.#main.newBackOff?.();
+  }
+
+  beginBulkWrite(ts: Ts, options?: BulkWriteOptions): BulkWrite {
+    return new TransactionalBulkWrite(this, ts, options);
+  }
+
+  destroyRange(range: KeyRange): Promise<void> {
+    return (isTemporary(range.start) ? this.#own : this.#main).destroyRange(range);
+  }
+
+  close(): Promise<void> {
+    return this.#own.close();
+  }
+}
+
+/** Checkpoints of routed transactions are numbered from here. Smaller ones were made before `join`. */
+const FIRST_MARK = 2 ** 48;
+
+interface Mark {
+  readonly main: Checkpoint;
+  readonly own: Checkpoint;
+}
+
+/** False for a transaction that wrote temporary tables only. */
+export function changesCluster(transaction: Transaction): boolean {
+  return !(transaction instanceof RoutedTransaction) || transaction.changesCluster;
+}
+
+class RoutedTransaction implements Transaction {
+  readonly #main: Transaction;
+  readonly #own: TemporaryTransaction;
+  #marks: Mark[] = [];
+  /** The number of discarded checkpoints. */
+  #forgotten = 0;
+
+  constructor(main: Transaction, own: TemporaryTransaction) {
+    this.#main = main;
+    this.#own = own;
+  }
+
+  get startTs(): Ts {
+    return this.#main.startTs;
+  }
+
+  get mode(): Transaction['mode'] {
+    return this.#main.mode;
+  }
+
+  get activity(): Transaction['activity'] {
+    return this.#main.activity;
+  }
+
+  get isDirty(): boolean {
+    return this.#main.isDirty || this.#own.isDirty;
+  }
+
+  get changesCluster(): boolean {
+    return this.#main.isDirty;
+  }
+
+  get sizeBytes(): number {
+    return this.#main.sizeBytes + this.#own.sizeBytes;
+  }
+
+  #of(key: Key | undefined): Transaction {
+    return isTemporary(key) ? this.#own : this.#main;
+  }
+
+  shareKeys(): void {
+    this.#main.shareKeys?.();
+  }
+
+  currentReader(forUpdateTs: Ts): Reader {
+    return new RoutedReader(this.#main.currentReader(forUpdateTs), this.#own);
+  }
+
+  get(key: Key): ValueOrPromise<Uint8Array | undefined> {
+    return this.#of(key).get(key);
+  }
+
+  batchGet(keys: readonly Key[], maxBytes?: number): ValueOrPromise<Map<Key, Uint8Array>> {
+    return this.#of(keys[0]).batchGet(keys, maxBytes);
+  }
+
+  scan(range: KeyRange, options: ScanOptions): Scanner {
+    return this.#of(range.start).scan(range, options);
+  }
+
+  select(request: DagSelect): DagStream | undefined {
+    return this.#of(request.ranges[0]?.start).select?.(request);
+  }
+
+  beginStatement(sessionKind?: number): StatementOrder {
+    return this.#main.beginStatement(sessionKind);
+  }
+
+  nextOrder(): StatementOrder {
+    return this.#main.nextOrder();
+  }
+
+  put(key: Key, value: Uint8Array, order?: StatementOrder): EarlierWrite | undefined {
+    return this.#of(key).put(key, value, order);
+  }
+
+  insert(key: Key, value: Uint8Array, order?: StatementOrder): void {
+    this.#of(key).insert(key, value, order);
+  }
+
+  delete(key: Key, order?: StatementOrder): EarlierWrite | undefined {
+    return this.#of(key).delete(key, order);
+  }
+
+  buffered(key: Key): Uint8Array | null | undefined {
+    return this.#of(key).buffered(key);
+  }
+
+  writes(range: KeyRange): Iterable<readonly [Key, EarlierWrite]> {
+    return this.#of(range.start).writes?.(range) ?? [];
+  }
+
+  lockKeys(keys: readonly Key[], options: LockOptions): ValueOrPromise<LockResult> {
+    return this.#of(keys[0]).lockKeys(keys, options);
+  }
+
+  unlockLast(keys: readonly Key[]): ValueOrPromise<void> {
+    return this.#of(keys[0]).unlockLast?.(keys);
+  }
+
+  holdsLock(key: Key): boolean {
+    return this.#of(key).holdsLock?.(key) ?? true;
+  }
+
+  /** Temporary tables need no range locks. */
+  get ranges(): TransactionRanges | undefined {
+    const { ranges } = this.#main;
+    if (ranges === undefined) return undefined;
+    return {
+      ...ranges,
+      lockingScan: (range, mode) => (isTemporary(range.start) ? undefined : ranges.lockingScan(range, mode)),
+      prefetch: (range, readTs) => (isTemporary(range.start) ? undefined : ranges.prefetch(range, readTs)),
+      lock: (locks, options) => (isTemporary(locks[0]?.range.start) ? undefined : ranges.lock(locks, options)),
+    };
+  }
+
+  /** Temporary tables have no foreign keys. */
+  get references(): Transaction['references'] {
+    return this.#main.references;
+  }
+
+  checkpoint(isOnly = false): Checkpoint {
+    if (isOnly) {
+      this.#forgotten += this.#marks.length;
+      this.#marks = [];
+    }
+    this.#marks.push({ main: this.#main.checkpoint(isOnly), own: this.#own.checkpoint() });
+    return (FIRST_MARK + this.#forgotten + this.#marks.length - 1) as Checkpoint;
+  }
+
+  rollbackTo(checkpoint: Checkpoint): void {
+    const mark = this.#marks[checkpoint - FIRST_MARK - this.#forgotten];
+    this.#main.rollbackTo(mark?.main ?? checkpoint);
+    this.#own.rollbackTo(mark?.own ?? (0 as Checkpoint));
+  }
+
+  commit(): ValueOrPromise<{ readonly commitTs: Ts }> {
+    const undo = (error: unknown): never => {
+      this.#own.rollback();
+      throw error;
+    };
+    try {
+      const committed = this.#main.commit();
+      const keep = (answer: { readonly commitTs: Ts }): { readonly commitTs: Ts } => {
+        this.#own.commit();
+        return answer;
+      };
+      return committed instanceof Promise ? committed.then(keep, undo) : keep(committed);
+    } catch (error) {
+      return undo(error);
+    }
+  }
+
+  async prepare(record: (locks: PreparedLocks) => Promise<void>): Promise<void> {
+    await this.#main.prepare?.(record);
+  }
+
+  endPrepared(isCommitted: boolean): void {
+    if (isCommitted) this.#own.commit();
+    else this.#own.rollback();
+    this.#main.endPrepared?.(isCommitted);
+  }
+
+  rollback(): ValueOrPromise<void> {
+    this.#own.rollback();
+    return this.#main.rollback();
+  }
+}

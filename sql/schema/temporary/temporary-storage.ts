@@ -1,0 +1,303 @@
+/**
+ * An in-memory `Storage` for the temporary tables of one session. Writes change the tree immediately and record the old
+ * value in the transaction's undo journal. There are no locks, versions or conflicts. Scans are not isolated from
+ * writes, so statements must finish reading before they write.
+ */
+
+import type { Key, KeyRange, KvPair, Ts, ValueOrPromise } from '../../../base/index.ts';
+import { NO_TS } from '../../../base/index.ts';
+import { sqlErrors } from '../../../engine/index.ts';
+import {
+  type BulkWrite,
+  type BulkWriteOptions,
+  type Checkpoint,
+  endOf,
+  type KeyTree,
+  type LockOptions,
+  type LockResult,
+  newKeyTree,
+  type Reader,
+  type Scanner,
+  type ScanOptions,
+  type Snapshot,
+  type StatementOrder,
+  type Storage,
+  type Transaction,
+  TransactionalBulkWrite,
+  TransactionError,
+  type TransactionOptions,
+} from '../../../tikv-lite/index.ts';
+
+/** The approximate overhead of a pair in bytes. */
+const PAIR_BYTES = 64;
+
+/** The memory limit for the temporary tables of all sessions together (temptable_max_ram). */
+export interface MemoryQuota {
+  usedBytes: number;
+  readonly limitBytes: () => number;
+}
+
+type Tree = KeyTree<Uint8Array>;
+
+function sizeOf(key: Key, value: Uint8Array | undefined): number {
+  return value === undefined ? 0 : PAIR_BYTES + key.length + value.length;
+}
+
+class TreeScanner implements Scanner {
+  readonly #tree: Tree;
+  readonly #range: KeyRange;
+  readonly #reverse: boolean;
+  /** The last key returned. */
+  #last: Key | undefined;
+  #isClosed = false;
+
+  constructor(tree: Tree, range: KeyRange, reverse: boolean) {
+    this.#tree = tree;
+    this.#range = range;
+    this.#reverse = reverse;
+  }
+
+  next(maxPairs: number): readonly KvPair[] {
+    const pairs: KvPair[] = [];
+    if (this.#isClosed) return pairs;
+    for (const [key, value] of this.#rest()) {
+      if (!this.#isInside(key)) break;
+      if (key === this.#last) continue;
+      pairs.push({ key, value });
+      if (pairs.length >= maxPairs) break;
+    }
+    this.#last = pairs.at(-1)?.key ?? this.#last;
+    return pairs;
+  }
+
+  /** Returns the entries from the last key on, including that key if it still exists. */
+  #rest(): Iterable<[Key, Uint8Array]> {
+    if (!this.#reverse) return this.#tree.entries(this.#last ?? this.#range.start);
+    return this.#tree.entriesReversed(this.#last ?? endOf(this.#range), undefined, true);
+  }
+
+  #isInside(key: Key): boolean {
+    return this.#reverse ? key >= this.#range.start : key < endOf(this.#range);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+  }
+}
+
+class TreeReader implements Reader {
+  readonly #tree: Tree;
+
+  constructor(tree: Tree) {
+    this.#tree = tree;
+  }
+
+  get(key: Key): Uint8Array | undefined {
+    return this.#tree.get(key);
+  }
+
+  batchGet(keys: readonly Key[]): Map<Key, Uint8Array> {
+    const found = new Map<Key, Uint8Array>();
+    for (const key of keys) {
+      const value = this.#tree.get(key);
+      if (value !== undefined) found.set(key, value);
+    }
+    return found;
+  }
+
+  scan(range: KeyRange, { reverse = false }: ScanOptions): Scanner {
+    return new TreeScanner(this.#tree, range, reverse);
+  }
+}
+
+export class TemporaryStorage implements Storage {
+  readonly #tree: Tree = newKeyTree<Uint8Array>();
+  readonly #reader = new TreeReader(this.#tree);
+  readonly #quota: MemoryQuota;
+  /** The table that a key belongs to, for messages. */
+  nameOf: (key: Key) => string = () => '';
+  #usedBytes = 0;
+  #ts = NO_TS as bigint;
+
+  constructor(quota: MemoryQuota) {
+    this.#quota = quota;
+  }
+
+  currentTs(): Ts {
+    this.#ts += 1n;
+    return this.#ts as Ts;
+  }
+
+  snapshot(ts: Ts): Snapshot {
+    const reader = this.#reader;
+    return {
+      ts,
+      hold: () => () => undefined,
+      get: (key) => reader.get(key),
+      batchGet: (keys) => reader.batchGet(keys),
+      scan: (range, options) => reader.scan(range, options),
+    };
+  }
+
+  begin(startTs: Ts, { mode }: Pick<TransactionOptions, 'mode'>): TemporaryTransaction {
+    return new TemporaryTransaction(this, this.#reader, startTs, mode);
+  }
+
+  getLatest(key: Key): Uint8Array | undefined {
+    return this.#tree.get(key);
+  }
+
+  beginBulkWrite(ts: Ts, options?: BulkWriteOptions): BulkWrite {
+    return new TransactionalBulkWrite(this, ts, options);
+  }
+
+  async destroyRange(range: KeyRange): Promise<void> {
+    for (const key of [...this.#keys(range)]) this.replace(key, undefined);
+  }
+
+  count(range: KeyRange): number {
+    let count = 0;
+    for (const _ of this.#keys(range)) count++;
+    return count;
+  }
+
+  *#keys(range: KeyRange): Generator<Key> {
+    for (const [key] of this.#tree.entries(range.start)) {
+      if (key >= endOf(range)) return;
+      yield key;
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#tree.clear();
+    this.#quota.usedBytes -= this.#usedBytes;
+    this.#usedBytes = 0;
+  }
+
+  /** Sets or deletes a key and returns its previous value. Throws 1114 if the quota is exceeded. */
+  replace(key: Key, value: Uint8Array | undefined): Uint8Array | undefined {
+    const before = this.#tree.get(key);
+    const grownBytes = sizeOf(key, value) - sizeOf(key, before);
+    if (grownBytes > 0 && this.#quota.usedBytes + grownBytes > this.#quota.limitBytes())
+      throw sqlErrors.recordFileFull(this.nameOf(key));
+    this.#count(grownBytes);
+    if (value === undefined) this.#tree.delete(key);
+    else this.#tree.set(key, value);
+    return before;
+  }
+
+  /** Restores a previous value, regardless of the quota. */
+  restore(key: Key, before: Uint8Array | undefined): void {
+    this.#count(sizeOf(key, before) - sizeOf(key, this.#tree.get(key)));
+    if (before === undefined) this.#tree.delete(key);
+    else this.#tree.set(key, before);
+  }
+
+  #count(bytes: number): void {
+    this.#usedBytes += bytes;
+    this.#quota.usedBytes += bytes;
+  }
+}
+
+interface Replaced {
+  readonly key: Key;
+  readonly before: Uint8Array | undefined;
+}
+
+export class TemporaryTransaction implements Transaction {
+  readonly startTs: Ts;
+  readonly mode: Transaction['mode'];
+  readonly #storage: TemporaryStorage;
+  readonly #reader: Reader;
+  #journal: Replaced[] = [];
+
+  constructor(storage: TemporaryStorage, reader: Reader, startTs: Ts, mode: Transaction['mode']) {
+    this.#storage = storage;
+    this.#reader = reader;
+    this.startTs = startTs;
+    this.mode = mode;
+  }
+
+  get isDirty(): boolean {
+    return this.#journal.length > 0;
+  }
+
+  get sizeBytes(): number {
+    return this.#journal.reduce((sum, { key, before }) => sum + key.length + (before?.length ?? 0), 0);
+  }
+
+  currentReader(): Reader {
+    return this.#reader;
+  }
+
+  get(key: Key): ValueOrPromise<Uint8Array | undefined> {
+    return this.#reader.get(key);
+  }
+
+  batchGet(keys: readonly Key[]): ValueOrPromise<Map<Key, Uint8Array>> {
+    return this.#reader.batchGet(keys);
+  }
+
+  scan(range: KeyRange, options: ScanOptions): Scanner {
+    return this.#reader.scan(range, options);
+  }
+
+  /** The order is irrelevant, because these changes are not written to the binlog. */
+  beginStatement(): StatementOrder {
+    return 0;
+  }
+
+  nextOrder(): StatementOrder {
+    return 0;
+  }
+
+  put(key: Key, value: Uint8Array): undefined {
+    this.#journal.push({ key, before: this.#storage.replace(key, value) });
+  }
+
+  insert(key: Key, value: Uint8Array): void {
+    if (this.#storage.getLatest(key) !== undefined) throw exists(key);
+    this.put(key, value);
+  }
+
+  delete(key: Key): undefined {
+    this.#journal.push({ key, before: this.#storage.replace(key, undefined) });
+  }
+
+  /** Nothing is buffered, because writes are applied immediately. */
+  buffered(): undefined {
+    return undefined;
+  }
+
+  lockKeys(keys: readonly Key[], { shouldNotExist, returnValues, onlyIfExists }: LockOptions): LockResult {
+    const values = new Map<Key, Uint8Array>();
+    for (const key of keys) {
+      const value = this.#storage.getLatest(key);
+      if (value === undefined) continue;
+      if (shouldNotExist === true) throw exists(key);
+      if (returnValues === true) values.set(key, value);
+    }
+    return { locked: onlyIfExists === true ? keys.filter((key) => values.has(key)) : keys, values };
+  }
+
+  checkpoint(): Checkpoint {
+    return this.#journal.length as Checkpoint;
+  }
+
+  rollbackTo(checkpoint: Checkpoint): void {
+    for (const { key, before } of this.#journal.splice(checkpoint).reverse()) this.#storage.restore(key, before);
+  }
+
+  commit(): { readonly commitTs: Ts } {
+    this.#journal = [];
+    return { commitTs: this.#storage.currentTs() };
+  }
+
+  rollback(): void {
+    this.rollbackTo(0 as Checkpoint);
+  }
+}
+
+function exists(key: Key): TransactionError {
+  return new TransactionError('key-exists', 'the key exists', key);
+}

@@ -1,0 +1,138 @@
+/**
+ * The temporary tables of one session. They have their own in-memory catalog, so DDL statements work on them as on
+ * other tables. In the session's view of the schema they hide permanent tables of the same name. They do not support
+ * foreign keys and do not appear in information_schema.
+ */
+
+import type { Clock, DatabaseId, Key, Timers } from '../../../base/index.ts';
+import { type DatabaseInfo, recordRange, type TableInfo, tablePrefix } from '../../../engine/index.ts';
+import { Catalog } from '../catalog/catalog.ts';
+import { CatalogSnapshot, type ReferencingKey } from '../catalog/catalog-snapshot.ts';
+import { encodeCounter } from '../catalog/id-allocator.ts';
+import { nextGlobalIdKey } from '../catalog/meta-keys.ts';
+import { FIRST_TEMPORARY_ID } from '../catalog/temporary-ids.ts';
+import { type MemoryQuota, TemporaryStorage } from './temporary-storage.ts';
+
+/** A schema in which temporary tables take precedence. */
+class SessionSchema extends CatalogSnapshot {
+  readonly #base: CatalogSnapshot;
+  readonly #own: CatalogSnapshot;
+
+  constructor(version: number, base: CatalogSnapshot, own: CatalogSnapshot) {
+    super(version, base.since, base.databases, base.virtualSchemas);
+    this.#base = base;
+    this.#own = own;
+  }
+
+  override get stored(): CatalogSnapshot {
+    return this.#base;
+  }
+
+  override table(database: string, name: string): TableInfo | undefined {
+    return this.#own.table(database, name) ?? this.#base.table(database, name);
+  }
+
+  override referencing(database: string, table: string): readonly ReferencingKey[] {
+    return this.#own.table(database, table) === undefined ? this.#base.referencing(database, table) : [];
+  }
+}
+
+/** A session schema in which some names of one database stand for other tables, or for none. */
+class RenamedSchema extends SessionSchema {
+  renamedIn = '';
+  readonly renamed = new Map<string, TableInfo | undefined>();
+
+  override table(database: string, name: string): TableInfo | undefined {
+    return database === this.renamedIn && this.renamed.has(name) ? this.renamed.get(name) : super.table(database, name);
+  }
+}
+
+type Alias = Readonly<Record<'database' | 'name' | 'alias', string>>;
+
+export class TemporaryTables {
+  readonly storage: TemporaryStorage;
+  readonly catalog: Catalog;
+  /** The cached result of `over`. Its version changes only when one of the two schemas does. */
+  #seen: { readonly base: CatalogSnapshot; readonly own: CatalogSnapshot; readonly joined: SessionSchema } | undefined;
+  #versions = 0;
+
+  private constructor(storage: TemporaryStorage, catalog: Catalog) {
+    this.storage = storage;
+    this.catalog = catalog;
+    storage.nameOf = (key) => this.#nameOf(key);
+  }
+
+  static async open(
+    quota: MemoryQuota,
+    env: { readonly clock: Clock; readonly timers: Timers },
+  ): Promise<TemporaryTables> {
+    const storage = new TemporaryStorage(quota);
+    const first = storage.begin(storage.currentTs(), { mode: 'optimistic' });
+    first.put(nextGlobalIdKey, encodeCounter(BigInt(FIRST_TEMPORARY_ID)));
+    first.commit();
+    return new TemporaryTables(storage, await Catalog.open(storage, { ...env, keepsHistory: false }));
+  }
+
+  #nameOf(key: Key): string {
+    for (const { tables } of this.catalog.snapshot().databases.values())
+      for (const { id, name } of tables.values()) if (key.startsWith(tablePrefix(id))) return name;
+    return '';
+  }
+
+  /** Like `over`, and the permanent table `database.name` can be reached as `alias` although a temporary table hides it. */
+  overWithAlias(base: CatalogSnapshot, { database, name, alias }: Alias): CatalogSnapshot {
+    const schema = this.#renamedSchema(base, database);
+    schema.renamed.set(alias, base.table(database, name));
+    return schema;
+  }
+
+  /** Like `over` before the temporary table `database.name` was created. That table can be reached as `alias`. */
+  overWithNewAs(base: CatalogSnapshot, { database, name, alias }: Alias): CatalogSnapshot {
+    const schema = this.#renamedSchema(base, database);
+    schema.renamed.set(alias, this.catalog.snapshot().table(database, name)).set(name, base.table(database, name));
+    return schema;
+  }
+
+  #renamedSchema(base: CatalogSnapshot, database: string): RenamedSchema {
+    return Object.assign(new RenamedSchema(-++this.#versions, base, this.catalog.snapshot()), { renamedIn: database });
+  }
+
+  has(database: string, name: string): boolean {
+    return this.catalog.snapshot().table(database, name) !== undefined;
+  }
+
+  /**
+   * Returns the schema as this session sees it. Its versions are negative, so they never equal a version of the
+   * cluster.
+   */
+  over(base: CatalogSnapshot): CatalogSnapshot {
+    const own = this.catalog.snapshot();
+    if (this.#seen?.base !== base || this.#seen.own !== own) {
+      this.#versions++;
+      this.#seen = { base, own, joined: new SessionSchema(-this.#versions, base, own) };
+    }
+    return this.#seen.joined;
+  }
+
+  countRows(database: string, name: string): number {
+    const table = this.catalog.snapshot().table(database, name);
+    return table === undefined ? 0 : this.storage.count(recordRange(table.id));
+  }
+
+  /** Adds a database of the cluster to the session's catalog, so that it can hold temporary tables. */
+  async enter(database: DatabaseInfo): Promise<void> {
+    if (this.catalog.snapshot().database(database.name) !== undefined) return;
+    await this.catalog.change((schema) => schema.putDatabase({ ...database, id: schema.allocateId() as DatabaseId }));
+  }
+
+  /** Frees the memory of dropped tables immediately, because no other session can read them. */
+  async sweep(): Promise<void> {
+    await this.catalog.discarded.collect();
+  }
+
+  async close(): Promise<void> {
+    await this.catalog.unfinished.close();
+    await this.catalog.discarded.close();
+    await this.storage.close();
+  }
+}

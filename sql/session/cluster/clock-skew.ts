@@ -1,0 +1,119 @@
+/**
+ * Measures the skew between PD timestamps and the wall clock. They diverge after a clock is set back, because
+ * timestamps never decrease. A wall-clock time then no longer identifies which commits preceded it.
+ */
+
+import { type Clock, physicalMsOf } from '../../../base/index.ts';
+import { CATCH_UP_SHARE } from '../../../pd/index.ts';
+import { type Storage, TransactionError } from '../../../tikv-lite/index.ts';
+
+/** Smaller skew is normal: a new PD leader starts up to 3 seconds ahead. */
+export const MAX_SKEW_MS = 5000;
+const MAX_STRETCHES = 16;
+const MAX_SAMPLE_MS = 2000;
+const SAMPLE_ATTEMPTS = 3;
+
+/** The three clocks at one instant. */
+export interface ClockSample {
+  readonly monotonicMs: number;
+  readonly wallMs: number;
+  readonly timestampMs: number;
+}
+
+export function skewOf({ wallMs, timestampMs }: ClockSample): number {
+  return timestampMs - wallMs;
+}
+
+export function isSkewed(sample: ClockSample): boolean {
+  return Math.abs(skewOf(sample)) > MAX_SKEW_MS;
+}
+
+function hasLeapt(before: ClockSample, after: ClockSample, clock: 'wallMs' | 'timestampMs'): boolean {
+  const elapsedMs = after.monotonicMs - before.monotonicMs;
+  return Math.abs(after[clock] - before[clock] - elapsedMs) > MAX_SKEW_MS + CATCH_UP_SHARE * elapsedMs;
+}
+
+interface Stretch {
+  /** The monotonic time of the last sample before the interval, or of the process start. */
+  readonly afterMs: number;
+  readonly first: ClockSample;
+}
+
+export class ClockSkew {
+  readonly #clock: Clock;
+  readonly #storage: Pick<Storage, 'currentTs'>;
+  #last: ClockSample | undefined;
+  /** No clock has jumped since this sample, and the skew has stayed on the same side of the limit. */
+  #steadySince: ClockSample | undefined;
+  readonly #startedMs: number;
+  /** The intervals in which timestamps did not jump, oldest first. */
+  readonly #stretches: Stretch[] = [];
+
+  constructor(clock: Clock, storage: Pick<Storage, 'currentTs'>) {
+    this.#clock = clock;
+    this.#storage = storage;
+    this.#startedMs = clock.monotonicMs();
+  }
+
+  /** How far timestamps were ahead of the wall clock at the last sample. */
+  get skewMs(): number {
+    return this.#last === undefined ? 0 : skewOf(this.#last);
+  }
+
+  /** Like `skewMs`, but 0 while the skew is within the normal range. */
+  get largeSkewMs(): number {
+    return this.#last !== undefined && isSkewed(this.#last) ? this.skewMs : 0;
+  }
+
+  /** Estimates the physical time of a fresh timestamp, for measuring the lag of a CDC subscriber. */
+  nowMs(): number {
+    return this.#clock.nowMs() + this.largeSkewMs;
+  }
+
+  /** Throws TransactionError 'unavailable'. */
+  async sample(): Promise<ClockSample> {
+    for (let attempt = 0; attempt < SAMPLE_ATTEMPTS; attempt++) {
+      const askedMs = this.#clock.monotonicMs();
+      const timestampMs = physicalMsOf(await this.#storage.currentTs());
+      const monotonicMs = this.#clock.monotonicMs();
+      // A delayed response would look like skew.
+      if (monotonicMs - askedMs <= MAX_SAMPLE_MS)
+        return this.#take({ monotonicMs, wallMs: this.#clock.nowMs(), timestampMs });
+    }
+    throw new TransactionError('unavailable', 'cannot measure clock skew: timestamp requests are too slow');
+  }
+
+  #take(sample: ClockSample): ClockSample {
+    const last = this.#last;
+    this.#last = sample;
+    const timestampsLeapt = last === undefined || hasLeapt(last, sample, 'timestampMs');
+    if (timestampsLeapt) this.#stretches.push({ afterMs: last?.monotonicMs ?? this.#startedMs, first: sample });
+    if (this.#stretches.length > MAX_STRETCHES) this.#stretches.shift();
+    if (timestampsLeapt || hasLeapt(last, sample, 'wallMs') || isSkewed(last) !== isSkewed(sample)) {
+      this.#steadySince = sample;
+    }
+    return sample;
+  }
+
+  /**
+   * Returns the monotonic time from which timestamps were wrong, assuming the wall clock of `now` is correct. It goes
+   * back by at most the size of the skew, so that months of slow drift do not invalidate that whole time.
+   */
+  onsetMs(now: ClockSample): number {
+    let onsetMs = now.monotonicMs;
+    for (const { afterMs, first } of this.#stretches.toReversed()) {
+      if (!isSkewed({ ...first, wallMs: now.wallMs - (now.monotonicMs - first.monotonicMs) })) break;
+      onsetMs = afterMs;
+    }
+    return Math.max(onsetMs, now.monotonicMs - Math.abs(skewOf(now)));
+  }
+
+  /** Returns the physical time of timestamps when the wall clock showed `wallMs`, or undefined if a clock has jumped since. */
+  timestampMsAt(wallMs: number): number | undefined {
+    const [from, to] = [this.#steadySince, this.#last];
+    if (from === undefined || to === undefined || wallMs < from.wallMs) return undefined;
+    if (!isSkewed(to)) return wallMs;
+    const share = wallMs >= to.wallMs ? 1 : (wallMs - from.wallMs) / (to.wallMs - from.wallMs);
+    return Math.floor(wallMs + skewOf(from) + share * (skewOf(to) - skewOf(from)));
+  }
+}

@@ -1,0 +1,281 @@
+/**
+ * Operations that span all gateways: globally unique connection ids, KILL of any connection, and the cluster-wide lists
+ * of connections, locks and replicas. Connection ids use TiDB's 32-bit layout: 11 bits of server id, 20 bits of local id, and
+ * a zero bit.
+ */
+
+import { type Clock, reportIfBug, type Timers, within } from '../../../base/index.ts';
+import { sqlErrors } from '../../../engine/index.ts';
+import type { SchemaSync } from '../../schema/catalog/schema-sync.ts';
+import { MAX_SENT_SLOW_STATEMENTS } from '../monitoring/limits.ts';
+import type { Deadlock, DeadlockLog } from '../monitoring/locks/deadlock-log.ts';
+import {
+  type ReportOptions,
+  type TransactionReport,
+  transactionReports,
+} from '../monitoring/locks/transaction-reports.ts';
+import type { ServerLogs } from '../monitoring/logs/server-logs.ts';
+import type { SlowStatement } from '../monitoring/logs/slow-log.ts';
+import type { Process, ProcessList } from '../monitoring/process-list.ts';
+import type { RegisteredReplica, ReplicaIdentity, ReplicaList } from '../replication/replica-list.ts';
+import type { ClusterMembers, DetailRequest, MemberReport } from './cluster-members.ts';
+
+const SERVER_SHIFT = 2 ** 21;
+const MAX_LOCAL_ID = 2 ** 20 - 1;
+/** The timeout for a response from another gateway. */
+const ANSWER_MS = 3000;
+/** How long a starting gateway waits for the global variables of the others. */
+const START_MS = 1000;
+const MAX_LISTED = 4096;
+const MAX_LISTED_CHARACTERS = 1024;
+
+/** A connection of any gateway, as the process list shows it. */
+export interface ProcessEntry {
+  readonly id: number;
+  readonly user: string;
+  readonly host: string;
+  readonly database: string | null;
+  readonly command: string;
+  readonly seconds: number;
+  /** Absent in responses from earlier versions. */
+  readonly state?: string;
+  readonly info: string | null;
+}
+
+type Question =
+  | { readonly kind: 'kill'; readonly connectionId: number; readonly target: 'connection' | 'query' }
+  | { readonly kind: 'processes' }
+  | { readonly kind: 'transactions'; readonly options: ReportOptions }
+  | { readonly kind: 'deadlock' }
+  | { readonly kind: 'replicas' }
+  | { readonly kind: 'reports'; readonly request?: DetailRequest | undefined }
+  | { readonly kind: 'slow-statements' }
+  /** Propagates SET GLOBAL. The value is formatted by `variableText`. */
+  | { readonly kind: 'set-global'; readonly name: string; readonly value: string }
+  /** Requests the name and value of every variable set with SET GLOBAL since the first gateway started. */
+  | { readonly kind: 'globals' }
+  /** Announces that a replica has reconnected to another gateway. */
+  | { readonly kind: 'replica-moved'; readonly replica: ReplicaIdentity };
+
+export function processEntry(processes: ProcessList, process: Process): ProcessEntry {
+  return {
+    id: process.connectionId,
+    user: process.user,
+    host: process.host,
+    database: process.database(),
+    command: process.command(),
+    seconds: processes.seconds(process),
+    state: process.stage(),
+    info: process.info(),
+  };
+}
+
+/** The local state that a gateway serves to other gateways. */
+export interface GatewayParts {
+  readonly processes: ProcessList;
+  readonly replicas: ReplicaList;
+  readonly members: ClusterMembers | undefined;
+  readonly logs: Pick<ServerLogs, 'slow'>;
+  readonly deadlocks: Pick<DeadlockLog, 'latest'>;
+  readonly clock: Clock;
+  /** Applies a SET GLOBAL from another gateway. */
+  readonly setGlobal: (name: string, value: string) => void;
+}
+
+export class GatewayGroup {
+  readonly #sync: SchemaSync;
+  readonly #processes: ProcessList;
+  readonly #replicas: ReplicaList;
+  readonly #members: ClusterMembers | undefined;
+  readonly #logs: Pick<ServerLogs, 'slow'>;
+  readonly #deadlocks: GatewayParts['deadlocks'];
+  readonly #clock: Clock;
+  readonly #setGlobal: GatewayParts['setGlobal'];
+  /** By name, in the order in which they were set. */
+  readonly #globals = new Map<string, string>();
+  #lastLocalId = 0;
+
+  constructor(sync: SchemaSync, { processes, replicas, members, logs, deadlocks, clock, setGlobal }: GatewayParts) {
+    this.#deadlocks = deadlocks;
+    this.#clock = clock;
+    this.#sync = sync;
+    this.#processes = processes;
+    this.#replicas = replicas;
+    this.#members = members;
+    this.#logs = logs;
+    this.#setGlobal = setGlobal;
+    sync.mail.serve((body) => this.#answer(body as Question));
+  }
+
+  /** This gateway's id in the cluster's records. */
+  get gatewayId(): string {
+    return this.#sync.gatewayId;
+  }
+
+  /** Returns a gateway's client address, or undefined if it is no longer registered. */
+  async addressOf(gatewayId: string): Promise<string | undefined> {
+    return (await this.#sync.gateways()).find((gateway) => gateway.gatewayId === gatewayId)?.address;
+  }
+
+  /** Allocates a connection id that is unique in the cluster. */
+  newConnectionId(): number {
+    for (let tries = 0; tries <= MAX_LOCAL_ID; tries++) {
+      this.#lastLocalId = (this.#lastLocalId % MAX_LOCAL_ID) + 1;
+      const id = this.#sync.serverId * SERVER_SHIFT + this.#lastLocalId * 2;
+      if (this.#processes.find(id) === undefined) return id;
+    }
+    throw sqlErrors.conCountError();
+  }
+
+  /**
+   * Kills a connection on another gateway, or its statement. Throws 1094 if it does not exist, and 1105 if the gateway
+   * does not respond.
+   */
+  async kill(connectionId: number, target: 'connection' | 'query'): Promise<void> {
+    const serverId = Math.floor(connectionId / SERVER_SHIFT);
+    const gateway = (await this.#sync.gateways()).find((other) => other.serverId === serverId);
+    if (gateway === undefined || gateway.gatewayId === this.#sync.gatewayId) throw sqlErrors.noSuchThread(connectionId);
+    const question: Question = { kind: 'kill', connectionId, target };
+    const isKilled = await this.#sync.mail.ask(gateway.gatewayId, question, ANSWER_MS);
+    if (isKilled === undefined) throw sqlErrors.unknownError(`gateway ${gateway.address} did not respond`);
+    if (isKilled !== true) throw sqlErrors.noSuchThread(connectionId);
+  }
+
+  /** Returns the connections of all responding gateways, each with its gateway's address. */
+  async processes(): Promise<readonly (ProcessEntry & { readonly instance: string })[]> {
+    const lists = await this.#askAll<readonly ProcessEntry[]>({ kind: 'processes' });
+    return lists
+      .flatMap(([address, list]) => list.map((entry) => ({ ...entry, instance: address })))
+      .sort((left, right) => left.id - right.id);
+  }
+
+  /** Returns the open transactions of the other gateways that respond. */
+  async otherTransactions(options: ReportOptions): Promise<readonly TransactionReport[]> {
+    const lists = await this.#askAll<readonly TransactionReport[]>({ kind: 'transactions', options }, false);
+    return lists.flatMap(([, list]) => list);
+  }
+
+  /** Returns the latest deadlock of each other gateway. */
+  async deadlocks(): Promise<readonly Deadlock[]> {
+    return (await this.#askAll<readonly Deadlock[]>({ kind: 'deadlock' }, false)).flatMap(([, list]) => list);
+  }
+
+  /** Returns the replicas that are registered with any gateway. */
+  async replicas(): Promise<readonly RegisteredReplica[]> {
+    return (await this.#askAll<readonly RegisteredReplica[]>({ kind: 'replicas' })).flatMap(([, list]) => list);
+  }
+
+  /** Returns each gateway's report. For one that does not respond, only the address is known. */
+  async reports(request?: DetailRequest): Promise<readonly MemberReport[]> {
+    const lists = await this.#askAll<readonly MemberReport[]>({ kind: 'reports', request });
+    return lists.map(([instance, [report]]) => {
+      const unknown = { statusAddress: '', version: '', startedAtMs: 0, config: {}, load: [] };
+      return { ...unknown, ...report, isDown: report === undefined, type: 'tidb', instance };
+    });
+  }
+
+  /** Returns the most recent slow statements of each gateway. */
+  async slowStatements(): Promise<readonly (SlowStatement & { readonly instance: string })[]> {
+    const lists = await this.#askAll<readonly SlowStatement[]>({ kind: 'slow-statements' });
+    return lists.flatMap(([instance, list]) => list.map((entry) => ({ ...entry, instance })));
+  }
+
+  /** Closes the replica's stale connections on other gateways. */
+  async tellOfReader({ uuid, serverId }: ReplicaIdentity): Promise<void> {
+    await this.#askAll({ kind: 'replica-moved', replica: { uuid, serverId } }, false);
+  }
+
+  /**
+   * Adopts the SET GLOBAL values from before this gateway started, from the first gateway that responds. A late
+   * response is applied when it arrives.
+   */
+  async takeGlobals(timers: Timers): Promise<void> {
+    const { gatewayId: own } = this.#sync;
+    const others = (await this.#sync.gateways()).filter(({ gatewayId }) => gatewayId !== own);
+    const answers = others.map(async ({ gatewayId }) => {
+      const list = await this.#sync.mail.ask(gatewayId, { kind: 'globals' } satisfies Question, ANSWER_MS);
+      if (!Array.isArray(list)) throw new Error('the gateway did not return its global variables');
+      return list as (readonly [name: string, value: string])[];
+    });
+    const taken = Promise.any(answers).then((values) => {
+      // A value that was received or set in the meantime is newer.
+      for (const [name, value] of values) if (!this.#globals.has(name)) this.#take(name, value);
+    }, reportIfBug);
+    await within(timers, START_MS, taken);
+  }
+
+  #take(name: string, value: string): void {
+    this.#remember(name, value);
+    this.#setGlobal(name, value);
+  }
+
+  #remember(name: string, value: string): void {
+    this.#globals.delete(name);
+    this.#globals.set(name, value);
+  }
+
+  /** Propagates a SET GLOBAL. Resolves when every responding gateway has applied it. */
+  async tellGlobal(name: string, value: string): Promise<void> {
+    this.#remember(name, value);
+    await this.#askAll({ kind: 'set-global', name, value }, false);
+  }
+
+  /**
+   * Sends a request to all gateways and returns their lists by address. Earlier versions that do not know the request
+   * give an empty list.
+   */
+  async #askAll<List extends readonly unknown[]>(
+    question: Question,
+    isForAll = true,
+  ): Promise<(readonly [address: string, list: List])[]> {
+    const isOwn = ({ gatewayId }: { readonly gatewayId: string }): boolean => gatewayId === this.#sync.gatewayId;
+    const gateways = (await this.#sync.gateways()).filter(
+      (gateway) => gateway.hasClients !== false && (isForAll || !isOwn(gateway)),
+    );
+    return Promise.all(
+      gateways.map(async (gateway) => {
+        const { gatewayId, address } = gateway;
+        const list = isOwn(gateway)
+          ? await this.#answer(question)
+          : await this.#sync.mail.ask(gatewayId, question, ANSWER_MS);
+        return [address, (Array.isArray(list) ? list : []) as unknown as List] as const;
+      }),
+    );
+  }
+
+  #list(): readonly ProcessEntry[] {
+    const all = this.#processes.all().slice(0, MAX_LISTED);
+    return all.map((process) => {
+      const entry = processEntry(this.#processes, process);
+      return { ...entry, info: entry.info?.slice(0, MAX_LISTED_CHARACTERS) ?? null };
+    });
+  }
+
+  async #slowStatements(): Promise<readonly SlowStatement[]> {
+    const newest = (await this.#logs.slow.statements()).slice(-MAX_SENT_SLOW_STATEMENTS);
+    return newest.map((entry) => ({ ...entry, text: entry.text.slice(0, MAX_LISTED_CHARACTERS) }));
+  }
+
+  #answer(question: Question): unknown {
+    if (question.kind === 'processes') return this.#list();
+    if (question.kind === 'transactions')
+      return transactionReports(this.#processes.all(), this.#clock, question.options).slice(0, MAX_LISTED);
+    if (question.kind === 'deadlock') return this.#deadlocks.latest === undefined ? [] : [this.#deadlocks.latest];
+    if (question.kind === 'replicas') return this.#replicas.registered();
+    if (question.kind === 'reports')
+      return this.#members === undefined ? [] : Promise.all([this.#members.own(question.request)]);
+    if (question.kind === 'slow-statements') return this.#slowStatements();
+    if (question.kind === 'globals') return [...this.#globals];
+    if (question.kind === 'set-global') {
+      this.#take(question.name, question.value);
+      return true;
+    }
+    if (question.kind === 'replica-moved') {
+      this.#replicas.moved(question.replica);
+      return true;
+    }
+    const process = this.#processes.find(question.connectionId);
+    process?.kill(question.target);
+    return process !== undefined;
+  }
+}

@@ -1,0 +1,18 @@
+/** The size and the traffic of a region, as the system tables and SHOW TABLE REGIONS report them. */
+
+import type { RegionStatus } from '../../../tikv-lite/index.ts';
+
+const MEGABYTE = 1 << 20;
+
+/** A value is null if PD does not know it. */
+export type ShownFigures = Readonly<Record<'writtenBytes' | 'readBytes' | 'sizeMb' | 'keys', number | null>>;
+
+export function shownFigures({ statistics, unknown }: RegionStatus): ShownFigures {
+  const hasTraffic = unknown !== 'size-and-traffic';
+  return {
+    writtenBytes: hasTraffic ? statistics.bytesWritten : null,
+    readBytes: hasTraffic ? statistics.bytesRead : null,
+    sizeMb: unknown === undefined ? Math.ceil(statistics.approximateBytes / MEGABYTE) : null,
+    keys: unknown === undefined ? statistics.approximateKeys : null,
+  };
+}

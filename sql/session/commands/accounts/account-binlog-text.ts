@@ -1,0 +1,204 @@
+/**
+ * Builds the binlog text of account statements. As in MySQL, passwords are replaced by their hashes, and names that
+ * depend on the session are resolved. Other statements are logged as they were sent.
+ */
+
+import type {
+  AccountName,
+  AlterUser,
+  CreateUser,
+  GrantPrivileges,
+  ProxyStatement,
+  SetPassword,
+  UserOptions,
+  UserSpecification,
+} from '../../../../parser/index.ts';
+import {
+  DefinitionEditor,
+  quoteIdentifier,
+  statementSource,
+  withoutVersionedComments,
+} from '../../../../parser/index.ts';
+import { accountName } from '../../../schema/privilege/account-store.ts';
+import { type GrantLevel, levelOf, routineOf } from '../../../schema/privilege/grants.ts';
+import {
+  ALL,
+  DEFINER_PRIVILEGES,
+  GLOBAL_PRIVILEGES,
+  isDynamicPrivilege,
+  isForeignPrivilege,
+  MYSQL_84_PRIVILEGES,
+} from '../../../schema/privilege/privilege-names.ts';
+import { escapedText } from '../../state/binlog-metadata.ts';
+import type { Session } from '../../state/session.ts';
+import { type AccountStatement, resolveAccount, specificationOf } from './account-names.ts';
+
+type HashOf = (given: UserSpecification) => string;
+
+export function accountText(session: Session, statement: AccountStatement, source: Buffer, hashOf: HashOf): string {
+  switch (statement.kind) {
+    case 'create-user':
+      return createText(session, statement, hashOf);
+    case 'alter-user':
+      // MySQL has no syntax for both default roles and a password. A cleartext password must never be logged, so it
+      // forces the rewrite.
+      if (statement.defaultRoles === undefined || statement.users.some(tellsPassword))
+        return alterText(session, statement, hashOf);
+      break;
+    case 'set-password':
+      return passwordText(session, statement, hashOf);
+    case 'grant':
+      return grantText(session, statement);
+    case 'grant-proxy':
+      return proxyText(session, statement);
+    default:
+  }
+  const { sqlMode } = session.state;
+  const text = statementSource(source, statement, sqlMode);
+  // A privilege that gets comments may already be in one, and comments do not nest.
+  const getsComments =
+    statement.kind === 'revoke' &&
+    statement.privileges.some(({ name }) => revokedPrivilege(name.toUpperCase()).includes('/*'));
+  return editedText(session, getsComments ? withoutVersionedComments(text, sqlMode) : text);
+}
+
+/**
+ * Replaces CURRENT_USER and non-MySQL privileges, because a replica has no current user and rejects unknown privileges.
+ */
+function editedText(session: Session, text: string): string {
+  const editor = new DefinitionEditor(text, session.state.sqlMode);
+  editor.replace('current-user', nameText(session, { kind: 'current-user' }));
+  const { statement } = editor;
+  for (const privilege of statement.kind === 'revoke' ? statement.privileges : []) {
+    const name = privilege.name.toUpperCase();
+    if (revokedPrivilege(name) !== name) editor.replace(privilege, revokedPrivilege(name));
+  }
+  return editor.isEdited ? editor.toString() : text;
+}
+
+/** A replica refuses privileges that it does not know. One of 8.4 is logged in comments, for MySQL 8.4 and for Shoal whatever it announces. */
+function loggedPrivilege(name: string): string {
+  if (MYSQL_84_PRIVILEGES.has(name)) return `USAGE /*!80400 , ${name} */ /*T! , ${name} */`;
+  return isForeignPrivilege(name) ? 'USAGE' : name;
+}
+
+/** Revoking SET_USER_ID revokes its successors too. MySQL 8.4 has only those, and ignores the old name in REVOKE. */
+function revokedPrivilege(name: string): string {
+  return name === 'SET_USER_ID' ? `${name} /*!80400 , ${DEFINER_PRIVILEGES.join(', ')} */` : loggedPrivilege(name);
+}
+
+/** On a replica that sees only USAGE, the clause would give the account the grant option for its static privileges. */
+function grantOptionText({ privileges, grantOption }: GrantPrivileges): string {
+  if (!grantOption) return '';
+  const names = privileges.map(({ name }) => name.toUpperCase());
+  if (!names.some(isDynamicPrivilege) || !names.every((name) => loggedPrivilege(name).startsWith('USAGE')))
+    return ' WITH GRANT OPTION';
+  return names.some((name) => MYSQL_84_PRIVILEGES.has(name)) ? ' /*T! WITH GRANT OPTION */' : '';
+}
+
+function tellsPassword({ password, replace }: UserSpecification): boolean {
+  return password !== undefined || replace !== undefined;
+}
+
+function nameText(session: Session, name: AccountName): string {
+  const { user, host } = resolveAccount(session, name);
+  return `${escapedText(user)}@${escapedText(host)}`;
+}
+
+function createText(
+  session: Session,
+  { users, ifNotExists, defaultRoles, options }: CreateUser,
+  hashOf: HashOf,
+): string {
+  const specified = users.map(
+    (user) => `${nameText(session, user.account)}${credentialsText(session, user, hashOf, true)}`,
+  );
+  const roles = defaultRoles.map((role) => {
+    const { user, host } = resolveAccount(session, role);
+    return `${quoteIdentifier(user)}@${quoteIdentifier(host)}`;
+  });
+  return [
+    `CREATE USER ${ifNotExists ? 'IF NOT EXISTS ' : ''}${specified.join(',')}`,
+    ...(roles.length === 0 ? [] : [`DEFAULT ROLE ${roles.join(',')}`]),
+    ...optionTexts(options),
+  ].join(' ');
+}
+
+function alterText(session: Session, { users, ifExists, options }: AlterUser, hashOf: HashOf): string {
+  const specified = users.map(
+    (user) => `${nameText(session, user.account)}${credentialsText(session, user, hashOf, false)}`,
+  );
+  return [`ALTER USER ${ifExists ? 'IF EXISTS ' : ''}${specified.join(',')}`, ...optionTexts(options)].join(' ');
+}
+
+function passwordText(session: Session, statement: SetPassword, hashOf: HashOf): string {
+  const given = specificationOf(statement);
+  return `ALTER USER ${nameText(session, given.account)}${credentialsText(session, given, hashOf, false)}`;
+}
+
+function credentialsText(session: Session, given: UserSpecification, hashOf: HashOf, isNew: boolean): string {
+  const { plugin, password, authenticationString, randomPassword, retainCurrent, discardOld } = given;
+  const hasSecret = password !== undefined || authenticationString !== undefined || randomPassword;
+  const { user, host } = resolveAccount(session, given.account);
+  const known = session.server.accounts.named(accountName(user, host))?.plugin;
+  const name = plugin ?? (isNew ? undefined : known) ?? 'caching_sha2_password';
+  return [
+    isNew || hasSecret || plugin !== undefined ? ` IDENTIFIED WITH '${name}'` : '',
+    hasSecret ? ` AS ${escapedText(hashOf(given))}` : '',
+    retainCurrent ? ' RETAIN CURRENT PASSWORD' : '',
+    discardOld ? ' DISCARD OLD PASSWORD' : '',
+  ].join('');
+}
+
+/** The order in which MySQL writes the password options after ACCOUNT LOCK. */
+const PASSWORD_OPTIONS = ['PASSWORD HISTORY', 'PASSWORD REUSE', 'PASSWORD REQUIRE', 'FAILED_LOGIN', 'PASSWORD_LOCK'];
+
+function optionTexts({ require, resources, password, locked, comment, attribute }: UserOptions): readonly string[] {
+  const texts = password.map((option) => option.toUpperCase());
+  return [
+    ...(require === undefined ? [] : [`REQUIRE ${requireText(require)}`]),
+    ...(resources.length === 0
+      ? []
+      : ['WITH', ...resources.map(({ name, value }) => `${name.toUpperCase()} ${value}`)]),
+    ...texts.filter((text) => text.startsWith('PASSWORD EXPIRE')),
+    ...(locked === undefined ? [] : [`ACCOUNT ${locked ? 'LOCK' : 'UNLOCK'}`]),
+    ...PASSWORD_OPTIONS.flatMap((start) => texts.filter((text) => text.startsWith(start))),
+    ...(comment === undefined ? [] : [`COMMENT ${escapedText(comment)}`]),
+    ...(attribute === undefined ? [] : [`ATTRIBUTE ${escapedText(attribute)}`]),
+  ];
+}
+
+function requireText(require: NonNullable<UserOptions['require']>): string {
+  if (typeof require === 'string') return require.toUpperCase();
+  const items = ['subject', 'issuer', 'cipher'].flatMap((wanted) => require.filter(({ name }) => name === wanted));
+  return items.map(({ name, value }) => `${name.toUpperCase()} ${escapedText(value)}`).join(' ');
+}
+
+function grantText(session: Session, statement: GrantPrivileges): string {
+  const { privileges, on, to } = statement;
+  const level = levelOf(on, session.state.database);
+  const texts = new Map<string, string[]>();
+  for (const { name, columns } of privileges) {
+    const given = name.toUpperCase();
+    const upper = given === 'ALL' ? ALL : loggedPrivilege(given);
+    const ofColumns = columns.map((column) => quoteIdentifier(column.name)).join(', ');
+    texts.set(upper, [...(texts.get(upper) ?? []), columns.length === 0 ? upper : `${upper} (${ofColumns})`]);
+  }
+  const names = new Set([...GLOBAL_PRIVILEGES.filter((name) => texts.has(name)), ...texts.keys()]);
+  const accounts = to.map(({ account }) => nameText(session, account)).join(',');
+  return [
+    `GRANT ${[...names].flatMap((name) => [...new Set(texts.get(name))]).join(', ')}`,
+    `ON ${on.object === undefined || on.object === 'table' ? '' : `${on.object.toUpperCase()} `}${levelText(level)}`,
+    `TO ${accounts}${grantOptionText(statement)}`,
+  ].join(' ');
+}
+
+function levelText({ schema, object }: GrantLevel): string {
+  const part = (name: string): string => (name === '*' ? name : quoteIdentifier(name));
+  return `${part(schema)}.${part(routineOf(object)?.name ?? object)}`;
+}
+
+function proxyText(session: Session, { proxied, accounts, grantOption }: ProxyStatement): string {
+  const names = accounts.map((account) => nameText(session, account)).join(',');
+  return `GRANT PROXY ON ${nameText(session, proxied)} TO ${names}${grantOption ? ' WITH GRANT OPTION' : ''}`;
+}

@@ -1,0 +1,180 @@
+/**
+ * Password changes by IDENTIFIED … and SET PASSWORD. A new password is checked against the account's policy and the
+ * server's.
+ */
+
+import { yieldNow } from '../../../../base/index.ts';
+import { isStrongEnough, sqlErrors } from '../../../../engine/index.ts';
+import type { UserSpecification } from '../../../../parser/index.ts';
+import { hashCachingSha2Password } from '../../../protocol/mysql/auth/caching-sha2-password.ts';
+import { hashNativePassword } from '../../../protocol/mysql/auth/native-password.ts';
+import { isPasswordOf } from '../../../protocol/mysql/auth/plain-password.ts';
+import { hashSha256Password } from '../../../protocol/mysql/auth/sha256-password.ts';
+import { type Account, accountName, type FormerPassword } from '../../../schema/privilege/account-store.ts';
+import { DAY_MS } from '../../../schema/privilege/account-usage.ts';
+import type { Session } from '../../state/session.ts';
+import { requireVariable } from '../../variables/variable-definition.ts';
+
+type Plugin = Account['plugin'];
+
+/** The valid hash formats for IDENTIFIED WITH … AS. */
+const HASHES: { readonly [Name in Plugin]: RegExp } = {
+  caching_sha2_password: /^(\$A\$[0-9A-F]{3}\$.{63})?$/is,
+  mysql_native_password: /^(\*[0-9A-F]{40})?$/i,
+  sha256_password: /^(\$5\$.+)?$/s,
+};
+/** The limit on password history. Checking each entry takes a few milliseconds at every password change. */
+const MAX_FORMER_PASSWORDS = 1000;
+/**
+ * There are 64 characters, so that a random byte selects each with equal probability. None needs escaping in SQL or in
+ * a URL's password.
+ */
+const RANDOM_CHARACTERS = 'ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnpqrstuvwxyz23456789-_.~+*,=';
+/** The maximum number of attempts to generate a password that satisfies the policy. */
+const MAX_RANDOM_PASSWORDS = 1000;
+
+/** Returns the statement's time, which `SET timestamp` can override. */
+export function changeTimeMs({ state, env }: Session): number {
+  return Math.floor((state.variables.getByName('timestamp') as number) * 1000) || env.clock.nowMs();
+}
+
+function pluginOf(name: string): Plugin {
+  const plugin = Object.keys(HASHES).find((known) => known === name.toLowerCase());
+  if (plugin === undefined) throw sqlErrors.pluginIsNotLoaded(name);
+  return plugin as Plugin;
+}
+
+function isAllowed({ server, identity: { user } }: Session, password: string): boolean {
+  return isStrongEnough(password, user, (name) => server.globals.get(requireVariable(`validate_password.${name}`)));
+}
+
+/** Throws error 1819 if no password of `generated_random_password_length` satisfies the server's policy. */
+export function randomPassword(session: Session): string {
+  const length = session.state.number('generated_random_password_length');
+  for (let made = 0; made < MAX_RANDOM_PASSWORDS; made++) {
+    const bytes = [...session.env.random.bytes(length)];
+    const password = bytes.map((byte) => RANDOM_CHARACTERS[byte % RANDOM_CHARACTERS.length]).join('');
+    if (isAllowed(session, password)) return password;
+  }
+  throw sqlErrors.notValidPassword();
+}
+
+/**
+ * Returns the authentication string to store, or undefined if `given` does not change it. Throws errors 1524 and 1827.
+ */
+export function authenticationBy(session: Session, account: Account, given: UserSpecification): string | undefined {
+  const plugin = given.plugin === undefined ? account.plugin : pluginOf(given.plugin);
+  if (given.authenticationString !== undefined) {
+    const authentication = Buffer.from(given.authenticationString).toString('latin1');
+    if (!HASHES[plugin].test(authentication)) throw sqlErrors.passwordFormat();
+    return authentication;
+  }
+  if (given.password === undefined) return given.plugin === undefined ? undefined : '';
+  if (plugin === 'mysql_native_password') return hashNativePassword(given.password);
+  const hash = plugin === 'sha256_password' ? hashSha256Password : hashCachingSha2Password;
+  return hash(given.password, session.env.random.bytes(20));
+}
+
+/** Returns a new account with its first password. Throws errors 1524, 1819 and 1827. */
+export function withFirstPassword(session: Session, account: Account, given: UserSpecification): Account {
+  const authentication = authenticationBy(session, account, given) ?? '';
+  if (given.authenticationString === undefined && !isAllowed(session, given.password ?? ''))
+    throw sqlErrors.notValidPassword();
+  const plugin = given.plugin === undefined ? account.plugin : pluginOf(given.plugin);
+  return { ...account, plugin, authentication, passwordChangedMs: changeTimeMs(session) };
+}
+
+/** Applies the IDENTIFIED, RETAIN and DISCARD clauses to the account. Throws if they violate its password policy. */
+export async function withNextPassword(session: Session, account: Account, given: UserSpecification): Promise<Account> {
+  const authentication = authenticationBy(session, account, given);
+  if (authentication === undefined) return given.discardOld ? { ...account, secondAuthentication: undefined } : account;
+  const plugin = given.plugin === undefined ? account.plugin : pluginOf(given.plugin);
+  const isSamePlugin = plugin === account.plugin;
+  checkCurrent(session, account, given);
+  if (given.retainCurrent) checkRetained(account, isSamePlugin, authentication);
+  if (given.password !== undefined && !isAllowed(session, given.password)) throw sqlErrors.notValidPassword();
+  if (given.password !== undefined && isSamePlugin) await checkNotUsed(session, account, given.password);
+  const second = isSamePlugin && authentication !== '' ? account.secondAuthentication : undefined;
+  return {
+    ...account,
+    plugin,
+    authentication,
+    secondAuthentication: given.retainCurrent ? account.authentication : second,
+    formerPasswords: isSamePlugin ? account.formerPasswords : undefined,
+    passwordChangedMs: changeTimeMs(session),
+    // Changing the plugin without giving a password expires the account's password.
+    expired: given.password === undefined && given.authenticationString === undefined,
+  };
+}
+
+/**
+ * Adds the current password to the account's history. Call it after both the password and the policy have been updated.
+ */
+export function withPasswordRemembered(session: Session, account: Account): Account {
+  const { authentication, formerPasswords = [], passwordChangedMs: sinceMs = 0 } = account;
+  if (authentication === '') return account;
+  const kept = forbidden(session, account, [{ authentication, sinceMs }, ...formerPasswords]);
+  return { ...account, formerPasswords: kept.length === 0 ? undefined : kept };
+}
+
+/** Returns the passwords that must not be reused. `passwords` is ordered newest first. */
+function forbidden(
+  session: Session,
+  { policy }: Account,
+  passwords: readonly FormerPassword[],
+): readonly FormerPassword[] {
+  const { globals } = session.server;
+  const count = policy?.history ?? globals.number('password_history');
+  const days = policy?.reuseDays ?? globals.number('password_reuse_interval');
+  const afterMs = changeTimeMs(session) - days * DAY_MS;
+  const isForbidden = ({ sinceMs }: FormerPassword, at: number): boolean =>
+    at < count || (days > 0 && sinceMs > afterMs);
+  return passwords.filter(isForbidden).slice(0, MAX_FORMER_PASSWORDS);
+}
+
+async function checkNotUsed(session: Session, account: Account, password: string): Promise<void> {
+  for (const { authentication } of forbidden(session, account, account.formerPasswords ?? [])) {
+    if (isPasswordOf(account.plugin, Buffer.from(authentication, 'latin1'), password))
+      throw sqlErrors.contradictsPasswordHistory(account.user, account.host);
+    await yieldNow(session.env.timers);
+    session.checkKilled();
+  }
+}
+
+/**
+ * Checks the REPLACE clause. Users who change their own password may have to give the current one, unless they can
+ * change any account's password.
+ */
+function checkCurrent(session: Session, account: Account, { replace }: UserSpecification): void {
+  const isOwn = session.currentAccount === accountName(account.user, account.host);
+  if (replace !== undefined) {
+    if (!isOwn) throw sqlErrors.currentPasswordNotRequired();
+    if (!isPasswordOf(account.plugin, Buffer.from(account.authentication, 'latin1'), replace))
+      throw sqlErrors.incorrectCurrentPassword();
+    return;
+  }
+  const { access, server } = session;
+  const isRequired = account.policy?.requiresCurrent ?? server.globals.number('password_require_current') === 1;
+  if (!isOwn || !isRequired || access.holdsGlobally('CREATE USER')) return;
+  if (!access.tablePrivileges('mysql', 'user').has('UPDATE')) throw sqlErrors.missingCurrentPassword();
+}
+
+function checkRetained({ user, host, authentication }: Account, isSamePlugin: boolean, next: string): void {
+  if (!isSamePlugin) throw sqlErrors.passwordNotRetained(user, host, 'plugin');
+  if (authentication === '') throw sqlErrors.secondPasswordEmpty(user, host);
+  if (next === '') throw sqlErrors.passwordNotRetained(user, host, 'empty');
+}
+
+/**
+ * Returns the hash that an account would have had if IF [NOT] EXISTS had not skipped it. For such an account, MySQL
+ * 8.0.33 writes the password itself to its binlog in place of the hash.
+ */
+export function skippedAuthentication(session: Session, account: Account, given: UserSpecification): string {
+  const text = Buffer.from(given.authenticationString ?? '').toString('latin1');
+  const isPassword =
+    text !== '' && !HASHES[given.plugin === undefined ? account.plugin : pluginOf(given.plugin)].test(text);
+  const specified = isPassword
+    ? { ...given, authenticationString: undefined, password: Buffer.from(text, 'latin1').toString() }
+    : given;
+  return authenticationBy(session, account, specified) ?? '';
+}

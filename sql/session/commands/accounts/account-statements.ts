@@ -1,0 +1,504 @@
+/**
+ * CREATE, ALTER, DROP and RENAME USER, role statements, GRANT, REVOKE and SET PASSWORD. Changes are stored in the
+ * AccountStore.
+ */
+
+import { type SqlError, sqlErrors } from '../../../../engine/index.ts';
+import type {
+  AccountName,
+  AlterUser,
+  CreateUser,
+  DropUser,
+  GrantPrivileges,
+  Privilege,
+  RenameUser,
+  RevokePrivileges,
+  RoleStatement,
+  SetDefaultRole,
+  SetPassword,
+  SetRole,
+  UserSpecification,
+} from '../../../../parser/index.ts';
+import { changeKeys } from '../../../schema/catalog/metadata-transaction.ts';
+import { withOptions } from '../../../schema/privilege/account-options.ts';
+import { type Account, accountName, newAccount } from '../../../schema/privilege/account-store.ts';
+import {
+  addGrant,
+  checkGrantable,
+  type GrantLevel,
+  levelOf,
+  removeGrant,
+  routineOf,
+} from '../../../schema/privilege/grants.ts';
+import { listedDynamicPrivileges } from '../../../schema/privilege/privilege-names.ts';
+import { grantedRoles, roleListText, withInherited } from '../../../schema/privilege/roles.ts';
+import type { Answer, Session } from '../../state/session.ts';
+import { roleSettings } from '../../variables/role-settings.ts';
+import type { Commands } from '../command.ts';
+import { statementTextLogger } from '../logged-statements.ts';
+import { requireGroup } from '../resource-groups.ts';
+import { accountText } from './account-binlog-text.ts';
+import { reportIgnoredAccountClauses } from './account-compatibility.ts';
+import { type AccountStatement, resolveAccount, specificationOf } from './account-names.ts';
+import {
+  changeTimeMs,
+  skippedAuthentication,
+  withFirstPassword,
+  withNextPassword,
+  withPasswordRemembered,
+} from './account-passwords.ts';
+import { checkDefinerUse } from './definer-accounts.ts';
+import { answerPasswords, withRandomPasswords } from './random-passwords.ts';
+
+export const ACCOUNT_COMMANDS = {
+  'create-user': runAccountStatement,
+  'alter-user': runAccountStatement,
+  'drop-user': runAccountStatement,
+  'rename-user': runAccountStatement,
+  'create-role': runAccountStatement,
+  'drop-role': runAccountStatement,
+  grant: runAccountStatement,
+  revoke: runAccountStatement,
+  'grant-roles': runAccountStatement,
+  'revoke-roles': runAccountStatement,
+  'grant-proxy': runAccountStatement,
+  'revoke-proxy': runAccountStatement,
+  'set-password': runAccountStatement,
+  'set-role': runAccountStatement,
+  'set-default-role': runAccountStatement,
+} satisfies Commands;
+
+type Changes = Map<string, Account | undefined>;
+
+/** Each statement commits the open transaction and changes all its accounts or none. */
+async function runAccountStatement(
+  session: Session,
+  statement: AccountStatement,
+  answer: Answer,
+  source: Buffer,
+): Promise<void> {
+  if (statement.kind === 'set-role') {
+    setRole(session, statement);
+    session.ok(answer);
+    return;
+  }
+  reportIgnoredAccountClauses(session, statement);
+  const group = 'options' in statement ? statement.options.resourceGroup : undefined;
+  if (group !== undefined) requireGroup(session, group);
+  const { serverLocks } = session.planner.locks;
+  const { complete, made } = withRandomPasswords(session, statement);
+  const changes = await serverLocks.define(session.locks.patience, () => changeAccounts(session, complete, source));
+  const told = made.filter(({ account }) => changes.has(keyOfAccount(session, account)));
+  if (told.length === 0) session.ok(answer);
+  else answerPasswords(session, told, answer);
+}
+
+async function changeAccounts(
+  session: Session,
+  statement: Exclude<AccountStatement, SetRole>,
+  source: Buffer,
+): Promise<Changes> {
+  await session.server.accounts.refresh();
+  if (ownPassword(session, statement) === undefined) session.login.limits?.checkPassword();
+  for (const [operation, name] of namesTakenOrFreed(statement))
+    checkDefinerUse(session, operation, resolveAccount(session, name));
+  const changes: Changes = new Map();
+  switch (statement.kind) {
+    case 'create-user':
+      createUsers(session, statement, changes);
+      break;
+    case 'alter-user':
+      await alterUsers(session, statement, changes);
+      break;
+    case 'drop-user':
+      dropAccounts(session, statement.accounts, statement.ifExists, 'DROP USER', changes);
+      break;
+    case 'rename-user':
+      renameUsers(session, statement, changes);
+      break;
+    case 'create-role':
+      createRoles(session, statement, changes);
+      break;
+    case 'drop-role':
+      dropAccounts(session, statement.roles, statement.conditional, 'DROP ROLE', changes);
+      break;
+    case 'set-password':
+      await setPassword(session, statement, changes);
+      break;
+    default:
+      changeGrants(session, statement, changes);
+  }
+  const hashOf = (given: UserSpecification): string => authenticationOf(session, given, changes);
+  const tell = statementTextLogger(session, accountText(session, statement, source, hashOf));
+  if (changes.size > 0) await session.server.accounts.change([...changes], tell);
+  else if (tell !== undefined) await changeKeys(session.server.storage, [], tell);
+  const own = changes.get(session.login.account);
+  const isRenewed = own?.expired === false && ownPassword(session, statement) !== undefined;
+  if (session.login.limits !== undefined && isRenewed) session.login.limits.isExpired = false;
+  return changes;
+}
+
+/** Returns the accounts that the statement creates or removes, each with the name of the operation. */
+function namesTakenOrFreed(statement: AccountStatement): readonly (readonly [string, AccountName])[] {
+  const operation = statement.kind.replace('-', ' ').toUpperCase();
+  const each = (names: readonly AccountName[]) => names.map((name) => [operation, name] as const);
+  switch (statement.kind) {
+    case 'create-user':
+      return each(statement.users.map(({ account }) => account));
+    case 'drop-user':
+      return each(statement.accounts);
+    case 'rename-user':
+      return each(statement.renames.flatMap(({ from, to }) => [from, to]));
+    case 'create-role':
+    case 'drop-role':
+      return each(statement.roles);
+    default:
+      return [];
+  }
+}
+
+function changeGrants(
+  session: Session,
+  statement: Exclude<
+    AccountStatement,
+    CreateUser | AlterUser | DropUser | RenameUser | RoleStatement | SetPassword | SetRole
+  >,
+  changes: Changes,
+): void {
+  switch (statement.kind) {
+    case 'grant':
+      grantPrivileges(session, statement, changes);
+      break;
+    case 'revoke':
+      revokePrivileges(session, statement, changes);
+      break;
+    case 'grant-roles':
+      changeRoles(session, statement.to, statement.roles, statement.adminOption, true, changes);
+      break;
+    case 'revoke-roles':
+      changeRoles(session, statement.from, statement.roles, false, false, changes);
+      break;
+    case 'set-default-role':
+      setDefaultRoles(session, statement, changes);
+      break;
+    case 'grant-proxy':
+    case 'revoke-proxy':
+      warn(session, sqlErrors.notSupportedYet('proxy users; the statement has no effect'));
+      break;
+  }
+}
+
+// ---- names ----------------------------------------------------------------------------------------------------------
+
+function keyOfAccount(session: Session, name: AccountName): string {
+  const { user, host } = resolveAccount(session, name);
+  return accountName(user, host);
+}
+
+/** Formats an account as error messages show it: 'user'@'host'. */
+function shown(session: Session, name: AccountName): string {
+  const { user, host } = resolveAccount(session, name);
+  return `'${user}'@'${host}'`;
+}
+
+function current(session: Session, changes: Changes, key: string): Account | undefined {
+  if (changes.has(key)) return changes.get(key);
+  const at = key.lastIndexOf('@');
+  return session.server.accounts.get(key.slice(0, at), key.slice(at + 1));
+}
+
+/** Throws error 1396 listing the offending accounts. With IF [NOT] EXISTS, adds a note for each instead. */
+function refuse(
+  session: Session,
+  names: readonly AccountName[],
+  conditional: boolean,
+  operation: string,
+  note: { readonly errno: number; readonly verb: string },
+): void {
+  if (names.length === 0) return;
+  if (!conditional) {
+    throw sqlErrors.cannotUser(operation, names.map((name) => shown(session, name)).join(','));
+  }
+  for (const name of names) {
+    const message = `Authorization ID ${shown(session, name)} ${note.verb}.`;
+    session.state.warn({ level: 'Note', errno: note.errno, message });
+  }
+}
+
+// ---- users ----------------------------------------------------------------------------------------------------------
+
+/** Returns the part of the statement that sets the password of the session's own account, if any. */
+function ownPassword(session: Session, statement: AccountStatement): UserSpecification | undefined {
+  const named = statement.kind === 'alter-user' ? statement.users : [];
+  return (statement.kind === 'set-password' ? [specificationOf(statement)] : named).find(
+    ({ account, password, authenticationString }) =>
+      (password ?? authenticationString) !== undefined && keyOfAccount(session, account) === session.login.account,
+  );
+}
+
+/**
+ * Returns the account's new hash. For an account that IF NOT EXISTS left unchanged, computes the hash that it would
+ * have had.
+ */
+function authenticationOf(session: Session, given: UserSpecification, changes: Changes): string {
+  const { user, host } = resolveAccount(session, given.account);
+  const account = changes.get(accountName(user, host));
+  return account?.authentication ?? skippedAuthentication(session, newAccount(user, host), given);
+}
+
+function createUsers(session: Session, statement: CreateUser, changes: Changes): void {
+  const existing = statement.users
+    .map(({ account }) => account)
+    .filter((name) => current(session, changes, keyOfAccount(session, name)) !== undefined);
+  refuse(session, existing, statement.ifNotExists, 'CREATE USER', { errno: 3163, verb: 'already exists' });
+  for (const given of statement.users) {
+    if (existing.includes(given.account)) continue;
+    const { user, host } = resolveAccount(session, given.account);
+    const identified = withFirstPassword(session, newAccount(user, host), given);
+    const account = withPasswordRemembered(session, withOptions(identified, statement.options, changeTimeMs(session)));
+    const defaultRoles = knownRoles(session, statement.defaultRoles, changes, sqlErrors.noSuchAuthid);
+    const roles = defaultRoles.map((role) => ({ role, adminOption: false }));
+    changes.set(accountName(user, host), { ...account, roles, defaultRoles });
+  }
+}
+
+async function alterUsers(session: Session, statement: AlterUser, changes: Changes): Promise<void> {
+  const missing = statement.users
+    .map(({ account }) => account)
+    .filter((name) => current(session, changes, keyOfAccount(session, name)) === undefined);
+  refuse(session, missing, statement.ifExists, 'ALTER USER', { errno: 3162, verb: 'does not exist' });
+  for (const given of statement.users) {
+    const key = keyOfAccount(session, given.account);
+    const account = current(session, changes, key);
+    if (account === undefined) continue;
+    const next = withOptions(await withNextPassword(session, account, given), statement.options, changeTimeMs(session));
+    const changed = next.authentication === account.authentication ? next : withPasswordRemembered(session, next);
+    const { defaultRoles } = statement;
+    const roles = defaultRoles === undefined ? changed.defaultRoles : selectedRoles(session, changed, defaultRoles);
+    changes.set(key, { ...changed, defaultRoles: roles });
+  }
+}
+
+function dropAccounts(
+  session: Session,
+  names: readonly AccountName[],
+  conditional: boolean,
+  operation: string,
+  changes: Changes,
+): void {
+  const missing = names.filter((name) => current(session, changes, keyOfAccount(session, name)) === undefined);
+  refuse(session, missing, conditional, operation, { errno: 3162, verb: 'does not exist' });
+  for (const name of names) if (!missing.includes(name)) changes.set(keyOfAccount(session, name), undefined);
+  forgetRoles(session, changes);
+}
+
+/** Revokes dropped roles from all accounts, so that a new account of the same name is not granted implicitly. */
+function forgetRoles(session: Session, changes: Changes): void {
+  const gone = new Set([...changes].filter(([, account]) => account === undefined).map(([key]) => key));
+  for (const { user, host } of session.server.accounts.all()) {
+    const key = accountName(user, host);
+    const account = current(session, changes, key);
+    if (account?.roles.some(({ role }) => gone.has(role)) !== true) continue;
+    const roles = account.roles.filter(({ role }) => !gone.has(role));
+    changes.set(key, { ...account, roles, defaultRoles: account.defaultRoles.filter((role) => !gone.has(role)) });
+  }
+}
+
+function renameUsers(session: Session, statement: RenameUser, changes: Changes): void {
+  for (const { from, to } of statement.renames) {
+    const account = current(session, changes, keyOfAccount(session, from));
+    if ([from, to].some((name) => isRole(session, keyOfAccount(session, name)))) throw sqlErrors.renameRole();
+    const target = resolveAccount(session, to);
+    const key = accountName(target.user, target.host);
+    if (account === undefined || current(session, changes, key) !== undefined) {
+      throw sqlErrors.cannotUser('RENAME USER', shown(session, from));
+    }
+    changes.set(keyOfAccount(session, from), undefined);
+    changes.set(key, { ...account, ...target });
+  }
+}
+
+/** Returns whether the account has been granted to another account as a role. */
+function isRole(session: Session, key: string): boolean {
+  return session.server.accounts.all().some(({ roles }) => roles.some(({ role }) => role === key));
+}
+
+async function setPassword(session: Session, statement: SetPassword, changes: Changes): Promise<void> {
+  const given = specificationOf(statement);
+  const key = keyOfAccount(session, given.account);
+  const account = current(session, changes, key);
+  if (account === undefined) throw sqlErrors.passwordNoMatch();
+  changes.set(key, withPasswordRemembered(session, await withNextPassword(session, account, given)));
+}
+
+// ---- roles ----------------------------------------------------------------------------------------------------------
+
+function createRoles(session: Session, statement: RoleStatement, changes: Changes): void {
+  const existing = statement.roles.filter(
+    (name) => current(session, changes, keyOfAccount(session, name)) !== undefined,
+  );
+  refuse(session, existing, statement.conditional, 'CREATE ROLE', { errno: 3163, verb: 'already exists' });
+  for (const name of statement.roles) {
+    if (existing.includes(name)) continue;
+    const { user, host } = resolveAccount(session, name);
+    changes.set(accountName(user, host), { ...newAccount(user, host), isRole: true, locked: true, expired: true });
+  }
+}
+
+function changeRoles(
+  session: Session,
+  accounts: readonly AccountName[],
+  roles: readonly AccountName[],
+  adminOption: boolean,
+  grants: boolean,
+  changes: Changes,
+): void {
+  const keys = knownRoles(session, roles, changes);
+  for (const name of accounts) {
+    const key = keyOfAccount(session, name);
+    const account = current(session, changes, key);
+    if (account === undefined) throw sqlErrors.unknownAuthid(roleListText([key]));
+    if (grants) refuseLoop(session, key, keys);
+    const others = account.roles.filter(({ role }) => !keys.includes(role));
+    const added = grants ? keys.map((role) => ({ role, adminOption })) : [];
+    const defaultRoles = grants ? account.defaultRoles : account.defaultRoles.filter((role) => !keys.includes(role));
+    changes.set(key, { ...account, roles: [...others, ...added], defaultRoles });
+  }
+}
+
+/** Throws 4027 if one of the roles is the grantee, or has the grantee as a role. */
+function refuseLoop({ server }: Session, grantee: string, roles: readonly string[]): void {
+  for (const role of roles) {
+    const isLoop = withInherited(server.accounts, [role]).some(({ user, host }) => accountName(user, host) === grantee);
+    if (isLoop) throw sqlErrors.roleLoop(roleListText([grantee]), roleListText([role]));
+  }
+}
+
+/** Returns user@host for each role. Throws the error from `missing` for the first one that does not exist. */
+function knownRoles(
+  session: Session,
+  roles: readonly AccountName[],
+  changes: Changes,
+  missing: (account: string) => SqlError = sqlErrors.unknownAuthid,
+): readonly string[] {
+  const keys = roles.map((role) => keyOfAccount(session, role));
+  const unknown = keys.find((key) => current(session, changes, key) === undefined);
+  if (unknown !== undefined) throw missing(roleListText([unknown]));
+  return keys;
+}
+
+/** Sets the session's active roles. Throws error 3530. */
+function setRole(session: Session, { roles }: SetRole): void {
+  const { access } = session;
+  // Roles that a stored program activates for its definer end with the program.
+  session.programs.definers.clear();
+  const keys = (names: readonly AccountName[]): readonly string[] => names.map((role) => keyOfAccount(session, role));
+  if (roles.kind === 'roles') {
+    access.activate(keys(roles.roles));
+  } else if (roles.kind === 'all') {
+    const except = keys(roles.except);
+    access.activate(access.grantedRoles().filter((role) => !except.includes(role)));
+  } else {
+    access.activate(roles.kind === 'none' ? [] : undefined);
+  }
+}
+
+/** Throws 3530 for a role that the account does not have. */
+function selectedRoles(session: Session, account: Account, selection: SetDefaultRole['roles']): readonly string[] {
+  if (selection.kind === 'roles') {
+    const keys = selection.roles.map((role) => keyOfAccount(session, role));
+    const granted = grantedRoles(account, roleSettings(session.server.globals));
+    const missing = keys.find((key) => !granted.includes(key));
+    if (missing === undefined) return keys;
+    throw sqlErrors.roleNotGranted(roleListText([missing]), roleListText([accountName(account.user, account.host)]));
+  }
+  if (selection.kind !== 'all') return [];
+  const except = selection.except.map((role) => keyOfAccount(session, role));
+  return account.roles.map(({ role }) => role).filter((role) => !except.includes(role));
+}
+
+function setDefaultRoles(session: Session, statement: SetDefaultRole, changes: Changes): void {
+  for (const name of statement.accounts) {
+    const key = keyOfAccount(session, name);
+    const account = current(session, changes, key);
+    if (account === undefined) throw sqlErrors.cannotUser('SET DEFAULT ROLE', shown(session, name));
+    changes.set(key, { ...account, defaultRoles: selectedRoles(session, account, statement.roles) });
+  }
+}
+
+// ---- privileges -----------------------------------------------------------------------------------------------------
+
+function grantPrivileges(session: Session, statement: GrantPrivileges, changes: Changes): void {
+  const level = levelOf(statement.on, session.state.database);
+  checkGrantable(level, statement.privileges);
+  checkObject(session, level, statement.privileges);
+  for (const { account: name } of statement.to) {
+    const key = keyOfAccount(session, name);
+    const account = current(session, changes, key);
+    if (account === undefined) throw sqlErrors.cantCreateUserWithGrant();
+    changes.set(key, {
+      ...account,
+      grants: addGrant(account.grants, level, statement.privileges, statement.grantOption),
+    });
+  }
+}
+
+/**
+ * Checks that the object of a GRANT exists. A missing table is allowed only if CREATE is granted. Throws errors 1054
+ * and 1146.
+ */
+function checkObject(session: Session, level: GrantLevel, privileges: readonly Privilege[]): void {
+  if (level.schema === '*' || level.object === '*') return;
+  const { planner } = session;
+  const schema = planner.schema().stored;
+  const routine = routineOf(level.object);
+  if (routine !== undefined) {
+    const kind = routine.type === 'PROCEDURE' ? 'procedure' : 'function';
+    if (schema.program(kind, level.schema, routine.name) !== undefined) return;
+    throw sqlErrors.spDoesNotExist(routine.type, routine.name);
+  }
+  const table = schema.table(level.schema, level.object) ?? schema.virtualTable(level.schema, level.object)?.info;
+  if (table === undefined) {
+    if (privileges.some(({ name }) => name === 'CREATE' || name.startsWith('ALL'))) return;
+    throw sqlErrors.noSuchTable(level.schema, level.object);
+  }
+  const known = new Set(table.columns.map(({ name }) => name.toLowerCase()));
+  for (const { name } of privileges.flatMap(({ columns }) => columns)) {
+    if (!known.has(name.toLowerCase())) throw sqlErrors.badField(name, level.object);
+  }
+}
+
+function revokePrivileges(session: Session, statement: RevokePrivileges, changes: Changes): void {
+  const level = statement.on && levelOf(statement.on, session.state.database);
+  const listed = listedDynamicPrivileges(String(session.state.variables.getByName('version')));
+  if (level !== undefined) checkGrantable(level, statement.privileges);
+  for (const name of statement.from) {
+    const key = keyOfAccount(session, name);
+    const account = current(session, changes, key);
+    if (account === undefined) {
+      const { user, host } = resolveAccount(session, name);
+      if (!statement.ignoreUnknownUser) throw sqlErrors.nonexistingGrant(user, host);
+      warn(session, sqlErrors.noSuchAuthid(user));
+      continue;
+    }
+    const grants = level === undefined ? [] : removeGrant(account.grants, level, statement.privileges, listed);
+    if (grants !== undefined) {
+      changes.set(key, { ...account, grants });
+      continue;
+    }
+    const error = noSuchGrant(account, level);
+    if (!statement.ifExists) throw error;
+    warn(session, error);
+  }
+}
+
+function noSuchGrant({ user, host }: Account, level: GrantLevel | undefined): SqlError {
+  if (level === undefined || level.object === '*') return sqlErrors.nonexistingGrant(user, host);
+  const routine = routineOf(level.object);
+  if (routine !== undefined) return sqlErrors.nonexistingRoutineGrant(user, host, routine.name);
+  return sqlErrors.nonexistingTableGrant(user, host, level.object);
+}
+
+function warn(session: Session, { errno, message }: SqlError): void {
+  session.state.warn({ level: 'Warning', errno, message });
+}

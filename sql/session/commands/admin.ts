@@ -1,0 +1,88 @@
+/** TiDB's ADMIN statements, including ADMIN SHOW DDL [JOBS] and ADMIN CANCEL DDL JOBS. */
+
+import { fieldTypes, sqlErrors } from '../../../engine/index.ts';
+import type { AdminStatement } from '../../../parser/index.ts';
+import { cancelJob, runningJobsOf } from '../../schema/catalog/job-list.ts';
+import type { Answer, Session } from '../state/session.ts';
+import { explainSchedule } from './placement.ts';
+import { answerRows, resultColumn, textColumn } from './rows.ts';
+import { adminCheck, adminChecksum } from './table-checks.ts';
+
+const DEFAULT_JOBS = 10;
+const TEXT_LENGTH = 256;
+const QUERY_LENGTH = 65535;
+const JOB_COLUMNS = [
+  'JOB_ID',
+  'DB_NAME',
+  'TABLE_NAME',
+  'JOB_TYPE',
+  'SCHEMA_STATE',
+  'SCHEMA_ID',
+  'TABLE_ID',
+  'ROW_COUNT',
+  'CREATE_TIME',
+  'START_TIME',
+  'END_TIME',
+  'STATE',
+].join(', ');
+
+const CANCEL_COLUMNS = [textColumn('JOB_ID', 64), textColumn('RESULT', TEXT_LENGTH)];
+
+const OVERVIEW_COLUMNS = [
+  resultColumn('SCHEMA_VER', fieldTypes.bigint()),
+  textColumn('OWNER_ID', 64),
+  textColumn('OWNER_ADDRESS', TEXT_LENGTH),
+  textColumn('RUNNING_JOBS', TEXT_LENGTH),
+  textColumn('SELF_ID', 64),
+  textColumn('QUERY', QUERY_LENGTH),
+];
+
+export async function runAdmin(
+  session: Session,
+  { action }: AdminStatement,
+  answer: Answer,
+  source: Buffer,
+): Promise<void> {
+  switch (action.kind) {
+    case 'show-ddl-jobs': {
+      const { where, limit = DEFAULT_JOBS } = action;
+      const condition = where === undefined ? '' : ` WHERE ${source.toString('utf8', where.start, where.end)}`;
+      const running = "STATE IN ('synced', 'cancelled', 'rollback done')";
+      const text = `SELECT ${JOB_COLUMNS} FROM information_schema.DDL_JOBS${condition} ORDER BY ${running}, JOB_ID DESC LIMIT ${limit}`;
+      return session.statements.runText(text, answer);
+    }
+    case 'show-ddl':
+      return showOverview(session, answer);
+    case 'cancel-ddl-jobs': {
+      const rows: string[][] = [];
+      for (const id of action.jobIds) rows.push([String(id), await cancelJob(session.server.storage, id)]);
+      return answerRows(session, CANCEL_COLUMNS, rows, answer);
+    }
+    case 'check-table':
+      return adminCheck(session, action.tables, answer);
+    case 'checksum-table':
+      return adminChecksum(session, action.tables, answer);
+    case 'why':
+      return explainSchedule(session, action, answer);
+    default:
+      throw sqlErrors.notSupportedYet(`ADMIN ${action.kind.replaceAll('-', ' ').toUpperCase()}`);
+  }
+}
+
+/**
+ * ADMIN SHOW DDL. There is no single DDL owner, because each gateway runs its own clients' statements. The owner shown
+ * is that of the oldest job, or this gateway.
+ */
+async function showOverview(session: Session, answer: Answer): Promise<void> {
+  const { storage, address, gateways } = session.server;
+  const jobs = await runningJobsOf(storage);
+  const self = gateways?.gatewayId ?? jobs[0]?.owner ?? address;
+  const owner = jobs[0]?.owner ?? self;
+  const ownerAddress = owner === self ? address : ((await gateways?.addressOf(owner)) ?? '');
+  const described = jobs.map(
+    ({ id, type, state, rowCount }) => `ID:${id}, Type:${type}, State:${state}, RowCount:${rowCount}`,
+  );
+  const queries = jobs.map(({ query }) => query);
+  const row = [session.planner.schema().version, owner, ownerAddress, described.join('; '), self, queries.join('\n')];
+  answerRows(session, OVERVIEW_COLUMNS, [row], answer);
+}

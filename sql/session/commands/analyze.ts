@@ -1,0 +1,144 @@
+/** ANALYZE TABLE, which collects statistics immediately or updates and drops histograms. */
+
+import { type ColumnInfo, type Datum, SqlError, sqlErrors, type TableInfo } from '../../../engine/index.ts';
+import type { AnalyzeTable, TableName } from '../../../parser/index.ts';
+import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
+import { hasKeys } from '../../schema/statistics/value-keys.ts';
+import type { Answer, Session } from '../state/session.ts';
+import { MAINTENANCE_COLUMNS, qualifiedName, wrongPartitions } from './maintenance-rows.ts';
+import { answerRows } from './rows.ts';
+
+type Message = readonly [type: string, text: string];
+
+export async function runAnalyze(session: Session, statement: AnalyzeTable, answer: Answer): Promise<void> {
+  const { histogram, tables, partitions } = statement;
+  checkNames(session, tables);
+  if (histogram !== undefined) checkHistogram(histogram);
+  const rows: Datum[][] = [];
+  if (histogram !== undefined && tables.length > 1) {
+    rows.push(['', 'histogram', 'Error', 'Only one table can be specified while modifying histogram statistics.']);
+  } else {
+    for (const table of tables) {
+      const name = qualifiedName(session, table);
+      const operation = histogram === undefined ? 'analyze' : 'histogram';
+      const messages =
+        histogram === undefined
+          ? ((partitions.length > 0 ? wrongPartitions(session, table, partitions) : undefined) ??
+            (await analyzeTable(session, table)))
+          : await changeHistograms(session, table, histogram);
+      for (const [type, text] of messages) rows.push([name, operation, type, text]);
+    }
+  }
+  answerRows(session, MAINTENANCE_COLUMNS, rows, answer);
+}
+
+/** Throws 1066 for a table that is named twice. */
+function checkNames(session: Session, tables: readonly TableName[]): void {
+  const seen = new Set<string>();
+  for (const table of tables) {
+    const name = qualifiedName(session, table);
+    if (seen.has(name)) throw sqlErrors.nonUniqTable(table.name.name);
+    seen.add(name);
+  }
+}
+
+/** Analyzes one table and returns its result messages. */
+export async function analyzeTable(session: Session, name: TableName): Promise<readonly Message[]> {
+  try {
+    if (isVirtual(session, name)) return [['status', 'OK']];
+    const table = storedTable(session, name);
+    if (!isTemporaryTable(table)) await session.planner.statistics.analyze(table, () => session.checkKilled());
+    return [['status', 'OK']];
+  } catch (error) {
+    if (!(error instanceof SqlError) || !TABLE_ERRORS.has(error.errno)) throw error;
+    return [['Error', error.message], error.errno === 1049 ? ['error', 'Corrupt'] : ['status', 'Operation failed']];
+  }
+}
+
+/** The errors for a missing database, a missing table and a view. */
+const TABLE_ERRORS: ReadonlySet<number> = new Set([1049, 1146, 1347]);
+
+function isVirtual({ planner, state }: Session, { schema, name }: TableName): boolean {
+  return planner.schema().virtualTable(schema?.name ?? state.database ?? '', name.name) !== undefined;
+}
+
+function storedTable(session: Session, { schema, name }: TableName): TableInfo {
+  return session.planner.storedTable(schema?.name ?? session.state.database ?? '', name.name);
+}
+
+/* ------------------------------------------------------------------ histograms */
+
+type Histogram = NonNullable<AnalyzeTable['histogram']>;
+
+const DEFAULT_BUCKETS = 100;
+const MAX_BUCKETS = 1024;
+
+/** Throws 1690 and 1060. */
+function checkHistogram(histogram: Histogram): void {
+  const buckets = bucketsOf(histogram);
+  if (buckets < 1 || buckets > MAX_BUCKETS) throw sqlErrors.dataOutOfRange('Number of buckets', 'ANALYZE TABLE');
+  const seen = new Set<string>();
+  for (const { name } of histogram.columns) {
+    if (seen.has(name.toLowerCase())) throw sqlErrors.dupFieldName(name);
+    seen.add(name.toLowerCase());
+  }
+}
+
+function bucketsOf(histogram: Histogram): number {
+  return histogram.action === 'update' ? (histogram.buckets ?? DEFAULT_BUCKETS) : DEFAULT_BUCKETS;
+}
+
+async function changeHistograms(session: Session, name: TableName, histogram: Histogram): Promise<readonly Message[]> {
+  let table: TableInfo;
+  try {
+    table = storedTable(session, name);
+  } catch (error) {
+    if (!(error instanceof SqlError) || !TABLE_ERRORS.has(error.errno)) throw error;
+    return [['Error', error.errno === 1347 ? 'Cannot create histogram statistics for a view.' : error.message]];
+  }
+  if (isTemporaryTable(table)) return [['Error', 'Cannot create histogram statistics for a temporary table.']];
+  const { statistics } = session.planner;
+  const messages = new Map<string, Message>();
+  const wanted = new Map<number, string>();
+  for (const { name: columnName } of histogram.columns) {
+    const column = table.columns.find((each) => each.name.toLowerCase() === columnName.toLowerCase());
+    const refusal = refusalOf(table, column, columnName, histogram.action);
+    if (refusal !== undefined) messages.set(columnName, ['Error', refusal]);
+    else if (column !== undefined) wanted.set(column.id, column.name);
+  }
+  if (histogram.action === 'update') {
+    const buckets = new Map([...wanted.keys()].map((id) => [id, bucketsOf(histogram)]));
+    if (wanted.size > 0) await statistics.analyze(table, () => session.checkKilled(), buckets);
+    for (const column of wanted.values()) {
+      messages.set(column, ['status', `Histogram statistics created for column '${column}'.`]);
+    }
+  } else {
+    const dropped = await statistics.dropHistograms(table, [...wanted.keys()]);
+    for (const [id, column] of wanted) messages.set(column, droppedMessage(column, dropped.has(id)));
+  }
+  return [...messages].sort(([left], [right]) => (left < right ? -1 : 1)).map(([, message]) => message);
+}
+
+function droppedMessage(column: string, wasThere: boolean): Message {
+  return wasThere
+    ? ['status', `Histogram statistics removed for column '${column}'.`]
+    : ['Error', `No histogram statistics found for column '${column}'.`];
+}
+
+function refusalOf(
+  table: TableInfo,
+  column: ColumnInfo | undefined,
+  name: string,
+  action: Histogram['action'],
+): string | undefined {
+  if (column === undefined || column.isIndexExpression === true) return `The column '${name}' does not exist.`;
+  if (action === 'drop') return undefined;
+  if (!hasKeys(column.type) || column.declaredType !== undefined) {
+    return `The column '${column.name}' has an unsupported data type.`;
+  }
+  const isCovered = table.indexes.some(
+    ({ unique, primary, columns }) =>
+      (unique || primary) && columns.length === 1 && columns[0]?.columnOffset === column.offset,
+  );
+  return isCovered ? `The column '${column.name}' is covered by a single-part unique index.` : undefined;
+}

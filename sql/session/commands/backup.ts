@@ -1,0 +1,294 @@
+/** BACKUP, RESTORE and their SHOW statements, with TiDB's syntax, columns and error numbers. */
+
+import { ExpectedError, LOGICALS_PER_MS } from '../../../base/index.ts';
+import { sqlErrors } from '../../../engine/index.ts';
+import type { BackupStatement } from '../../../parser/index.ts';
+import { ObjectRestore, type RestoredItem } from '../../execution/ddl/recovery/restored-objects.ts';
+import type { BackupRecord, Backups, LogBackupStatus, ObjectName, RestoreOptions } from '../../statement/backups.ts';
+import type { Answer, Session } from '../state/session.ts';
+import { StatementRun } from '../state/statement-run.ts';
+
+const KEY_FILE = 'encryption_keyfile';
+const MEGABYTE = 1 << 20;
+const MAX_CONCURRENCY = 64;
+/** TiDB options that are ignored, because their effect is either the default or harmless to omit. */
+const PASSED_OVER: ReadonlySet<string> = new Set(['checksum', 'send_credentials_to_tikv', 'ignore_stats']);
+
+function requireBackups({ server }: Session, what: string): Backups {
+  if (server.backups === undefined) throw sqlErrors.notSupportedYet(`${what} on this server`);
+  return server.backups;
+}
+
+/** Without SUPER, a directory must be inside the one that secure_file_priv names, if it names one. Throws 1290. */
+async function checkDirectory({ access, server: { files } }: Session, target: string): Promise<void> {
+  if (files === undefined || /^s3:\/\//i.test(target) || access.holdsGlobally('SUPER')) return;
+  if (await files.containsDirectory(target.replace(/^(?:local|file):\/\//i, ''))) return;
+  throw sqlErrors.optionPreventsStatement('--secure-file-priv');
+}
+
+type Options = ReadonlyMap<string, number | string>;
+
+/** Throws error 1235 for an option that is not in `known`. Every statement takes a key file. */
+function optionsOf({ options }: BackupStatement, ...known: readonly string[]): Options {
+  const given = options.filter(({ name }) => !PASSED_OVER.has(name));
+  const unknown = given.find(({ name }) => name !== KEY_FILE && !known.includes(name));
+  if (unknown !== undefined) throw sqlErrors.notSupportedYet(unknown.name.toUpperCase());
+  return new Map(given.map(({ name, value }) => [name, value]));
+}
+
+/** The key file is subject to secure_file_priv like a directory target. */
+async function keyFileOf(session: Session, { options }: BackupStatement): Promise<string | undefined> {
+  const given = options.findLast(({ name }) => name === KEY_FILE);
+  if (given === undefined) return undefined;
+  await checkDirectory(session, `local://${given.value}`);
+  return String(given.value);
+}
+
+function countIn(options: Options, name: string, max: number): number | undefined {
+  const value = options.get(name);
+  if (value === undefined) return undefined;
+  if (typeof value !== 'number' || value < 1 || value > max) throw sqlErrors.wrongValue(name.toUpperCase(), `${value}`);
+  return value;
+}
+
+export async function runBackup(session: Session, statement: BackupStatement, answer: Answer): Promise<void> {
+  const { action, target } = statement;
+  const items = itemsOf(session, statement);
+  const objects = items.length === 0 ? undefined : items.map(({ from }) => from);
+  const backups = requireBackups(session, action === 'restore' ? 'RESTORE' : 'BACKUP');
+  if (action !== 'stop-log') await checkDirectory(session, target);
+  if (action !== 'stop-log' && !session.access.holdsGlobally('SUPER')) {
+    const failed = action === 'restore' ? sqlErrors.restoreFailed : sqlErrors.backupFailed;
+    await told(async () => backups.refuseForeignEndpoint(target, action === 'ship-log'), failed);
+  }
+  const keyFile = await keyFileOf(session, statement);
+  const common = {
+    target,
+    keyFile,
+    connectionId: session.process.connectionId,
+    checkInterrupted: () => session.checkKilled(),
+  };
+  switch (action) {
+    case 'ship-log':
+      optionsOf(statement);
+      await told(() => backups.shipLog(target, keyFile), sqlErrors.backupFailed);
+      return session.ok(answer);
+    case 'stop-log':
+      await told(() => backups.stopLog(), sqlErrors.backupFailed);
+      return session.ok(answer);
+    case 'backup': {
+      const options = optionsOf(statement, 'rate_limit', 'concurrency', 'last_backup');
+      const rate = countIn(options, 'rate_limit', MEGABYTE);
+      const maxBytesPerSecond = rate === undefined ? undefined : rate * MEGABYTE;
+      const concurrency = countIn(options, 'concurrency', MAX_CONCURRENCY);
+      const sinceMs = await lastBackupIn(session, options);
+      for (const name of objects ?? []) requireStored(session, name);
+      const made = await told(
+        () => backups.backUp({ ...common, objects, maxBytesPerSecond, concurrency, sinceMs }),
+        sqlErrors.backupFailed,
+      );
+      return session.statements.runText(`SELECT ${outcomeOf(made)}`, answer);
+    }
+    case 'restore': {
+      const options = optionsOf(statement, 'concurrency', 'restored_ts', 'restored_gtid', 'backup_ts');
+      const concurrency = countIn(options, 'concurrency', MAX_CONCURRENCY);
+      const until = await untilOf(session, options);
+      const backupTs = options.get('backup_ts');
+      const backupMs = backupTs === undefined ? undefined : (await momentOf(session, String(backupTs))).timeMs;
+      const warn = (message: string): void =>
+        session.state.warn({ level: 'Warning', errno: sqlErrors.recoveredDifferently(message).errno, message });
+      const restore = { ...common, concurrency, until, backupMs, warn };
+      const done = await told(
+        () => (objects === undefined ? backups.restore(restore) : restoreItems(session, backups, restore, items)),
+        sqlErrors.restoreFailed,
+      );
+      return session.statements.runText(`SELECT ${outcomeOf(done)}`, answer);
+    }
+  }
+}
+
+/** Returns the named databases or tables. A new name without a database stays in the table's database. */
+function itemsOf({ state }: Session, { databases, tables }: BackupStatement): readonly RestoredItem[] {
+  return [
+    ...databases.map(({ name, as = name }) => ({ from: { database: name.name }, to: { database: as.name } })),
+    ...tables.map(({ name, as = name }) => {
+      const database = name.schema?.name ?? state.database;
+      if (database === null) throw sqlErrors.noDb();
+      return {
+        from: { database, table: name.name.name },
+        to: { database: as.schema?.name ?? database, table: as.name.name },
+      };
+    }),
+  ];
+}
+
+/** Throws 1049 or 1146. System schemas and temporary tables cannot be backed up. */
+function requireStored({ planner }: Session, { database, table }: ObjectName): void {
+  const found = planner.catalog.snapshot().databases.get(database);
+  if (found === undefined) throw sqlErrors.badDb(database);
+  if (table !== undefined && !found.tables.has(table)) throw sqlErrors.noSuchTable(database, table);
+}
+
+async function restoreItems(
+  session: Session,
+  backups: Backups,
+  options: RestoreOptions,
+  items: readonly RestoredItem[],
+): Promise<BackupRecord> {
+  const { planner, plans } = session;
+  const restore = new ObjectRestore(
+    {
+      catalog: planner.catalog,
+      statement: new StatementRun(session, [], 'other', false, 0),
+      environment: planner.environmentOf(plans.request([])),
+    },
+    items,
+  );
+  await restore.checkNames();
+  const objects = items.map(({ from }) => from);
+  return backups.restoreObjects({ ...options, objects, create: (contents) => restore.run(contents) });
+}
+
+/** Parses LAST_BACKUP, which is 'newest', a time in the session's time zone, or a TSO. */
+async function lastBackupIn(session: Session, options: Options): Promise<number | undefined> {
+  const last = options.get('last_backup');
+  if (last === undefined) return undefined;
+  if (typeof last === 'number') return last / LOGICALS_PER_MS;
+  return last.toLowerCase() === 'newest' ? Number.POSITIVE_INFINITY : timeIn(session, last);
+}
+
+const TSO = /^\d{15,20}$/;
+
+/**
+ * Parses the restore point. RESTORED_TS is a time in the session's time zone, a TSO, or 'end'. RESTORED_GTID is
+ * 'source:number'.
+ */
+async function untilOf(session: Session, options: Options): Promise<RestoreOptions['until']> {
+  const gtid = options.get('restored_gtid');
+  if (gtid !== undefined) return { gtid: String(gtid) };
+  const time = options.get('restored_ts');
+  if (time === undefined) return undefined;
+  if (String(time).toLowerCase() === 'end') return 'end';
+  return momentOf(session, String(time));
+}
+
+/** Parses a time in the session's time zone, or a TSO. */
+async function momentOf(
+  session: Session,
+  text: string,
+): Promise<{ readonly timeMs: number; readonly isTso?: boolean }> {
+  if (TSO.test(text)) return { timeMs: Math.floor(Number(text) / LOGICALS_PER_MS), isTso: true };
+  return { timeMs: await timeIn(session, text) };
+}
+
+async function timeIn(session: Session, text: string): Promise<number> {
+  const { value } = await session.statements.evaluate(`UNIX_TIMESTAMP(CAST(${literal(text)} AS DATETIME(6)))`);
+  if (value === null || Number(value) === 0) throw sqlErrors.wrongValue('DATETIME', text);
+  return Number(value) * 1000;
+}
+
+async function told<T>(work: () => Promise<T>, failed: (message: string) => Error): Promise<T> {
+  try {
+    return await work();
+  } catch (error) {
+    throw error instanceof ExpectedError ? failed(error.message) : error;
+  }
+}
+
+/* ------------------------------------------------------------------ SHOW */
+
+/** Returns a string literal that is independent of the session's sql_mode and character set. */
+function literal(text: string): string {
+  return text === '' ? "''" : `CONVERT(0x${Buffer.from(text).toString('hex')} USING utf8mb4)`;
+}
+
+function time(ms: number | undefined): string {
+  return ms === undefined ? 'NULL' : `FROM_UNIXTIME(${Math.floor(ms / 1000)})`;
+}
+
+function columns(values: Readonly<Record<string, string>>): string {
+  return Object.entries(values)
+    .map(([name, value]) => `${value} AS \`${name}\``)
+    .join(', ');
+}
+
+function outcomeOf({ target, bytes, ts, startedMs, finishedMs }: BackupRecord): string {
+  return columns({
+    Destination: literal(target),
+    Size: String(bytes),
+    BackupTS: String(ts),
+    'Queue Time': time(startedMs),
+    'Execution Time': time(finishedMs),
+  });
+}
+
+function recordOf(record: BackupRecord): string {
+  return columns({
+    Destination: literal(record.target),
+    State: literal(record.state),
+    Progress: (record.progress * 100).toFixed(2),
+    Queue_time: time(record.startedMs),
+    Execution_time: time(record.startedMs),
+    Finish_time: time(record.finishedMs),
+    Connection: String(record.connectionId),
+    Message: literal(record.message),
+  });
+}
+
+function logStatusOf(status: LogBackupStatus, skewMs: number): string {
+  return columns({
+    Destination: literal(status.target),
+    State: literal(status.state),
+    File: literal(status.file),
+    Position: String(status.position),
+    Shipped_until: time(status.reachedMs - skewMs),
+    Lag_seconds: String(status.lagSeconds),
+    Lag_bytes: String(status.behindBytes),
+    Message: literal(status.message),
+  });
+}
+
+const NO_RECORD: BackupRecord = {
+  kind: 'backup',
+  target: '',
+  state: 'Completed',
+  progress: 0,
+  bytes: 0,
+  ts: 0n,
+  startedMs: 0,
+  finishedMs: 0,
+  connectionId: 0,
+  message: '',
+};
+const NO_STATUS: LogBackupStatus = {
+  target: '',
+  state: 'shipping',
+  file: '',
+  position: 0,
+  reachedMs: 0,
+  lagSeconds: 0,
+  behindBytes: 0,
+  message: '',
+};
+
+/** `where` is the SQL text of the WHERE clause that filters the result. */
+export async function showBackups(
+  session: Session,
+  kind: 'backups' | 'restores' | 'backup logs status',
+  where: string,
+  answer: Answer,
+): Promise<void> {
+  const backups = requireBackups(session, `SHOW ${kind.toUpperCase()}`);
+  let rows: readonly string[];
+  if (kind === 'backup logs status') {
+    const status = await told(() => backups.logStatus(), sqlErrors.backupFailed);
+    rows = status === undefined ? [] : [logStatusOf(status, session.server.clockHistory.skew.largeSkewMs)];
+  } else {
+    const wanted = kind === 'backups' ? 'backup' : 'restore';
+    rows = backups.records.filter((record) => record.kind === wanted).map(recordOf);
+  }
+  // An empty result still needs its columns.
+  const none = `${kind === 'backup logs status' ? logStatusOf(NO_STATUS, 0) : recordOf(NO_RECORD)} LIMIT 0`;
+  const text = rows.length === 0 ? `(SELECT ${none})` : rows.map((row) => `SELECT ${row}`).join(' UNION ALL ');
+  await session.statements.runText(`SELECT * FROM (${text}) AS shown${where}`, answer);
+}

@@ -1,0 +1,111 @@
+/**
+ * Statements that change the binlog's files. All except PURGE write a record to storage, so every process that writes
+ * the binlog applies them at the same position.
+ */
+
+import { pause } from '../../../base/index.ts';
+import { SqlError, sqlErrors } from '../../../engine/index.ts';
+import type { PurgeBinaryLogs } from '../../../parser/index.ts';
+import {
+  type BinlogStart,
+  binlogRotationKey,
+  binlogSettingsKey,
+  binlogStartKey,
+  decodeBinlogSettings,
+  encodeBinlogRecord,
+} from '../../schema/catalog/binlog-records.ts';
+import { changeKeys, inTransaction } from '../../schema/catalog/metadata-transaction.ts';
+import { restarted } from '../../schema/catalog/side-logs.ts';
+import { BINLOG_HISTORY_LOST, BINLOG_IS_HELD_UP, type BinaryLog, type LogStatus } from '../../statement/binary-log.ts';
+import type { Answer, Session } from '../state/session.ts';
+import { forgetAppliedGtids } from './replica.ts';
+
+const LARGEST_FILE_NUMBER = 2_000_000_000;
+const RESTART_POLLS = 50;
+const RESTART_POLL_MS = 200;
+
+/** PURGE BINARY LOGS TO and PURGE BINARY LOGS BEFORE. */
+export async function purgeBinaryLogs(
+  session: Session,
+  { to, before }: PurgeBinaryLogs,
+  answer: Answer,
+  source: Buffer,
+): Promise<void> {
+  const { binlog } = session.server;
+  if (binlog === undefined || (await binlog.status()).file === '') return session.ok(answer);
+  if (to !== undefined) await binlog.purge({ file: to });
+  if (before !== undefined) {
+    const time = source.toString('utf8', before.start, before.end);
+    const { value } = await session.statements.evaluate(`UNIX_TIMESTAMP(CAST((${time}) AS DATETIME(6)))`);
+    await binlog.purge({ beforeMs: Number(value ?? 0) * 1000 });
+    const [active, ...others] = await binlog.files();
+    if (active !== undefined && others.length === 0) {
+      const { errno, message } = sqlErrors.warnPurgeLogIsActive(`./${active.name}`);
+      session.state.warn({ level: 'Warning', errno, message });
+    }
+  }
+  session.ok(answer);
+}
+
+/** FLUSH BINARY LOGS. A new file starts after all transactions committed so far. */
+export async function rotateBinaryLog({ server }: Session): Promise<void> {
+  if (server.binlog === undefined) return;
+  const value = Buffer.from(String(await server.storage.currentTs()));
+  await changeKeys(server.storage, [{ key: binlogRotationKey, value }]);
+}
+
+/**
+ * RESET MASTER [TO n] and RESET BINARY LOGS AND GTIDS [TO n]. The binlog restarts at the first GTID, with file 1 or
+ * file n.
+ */
+export async function resetBinaryLogs(session: Session, target: string): Promise<void> {
+  const { binlog, storage } = session.server;
+  const text = /\bto\s+(\S+)$/.exec(target)?.[1] ?? '1';
+  const firstFile = Number(text);
+  if (!(firstFile >= 1 && firstFile <= LARGEST_FILE_NUMBER)) {
+    throw sqlErrors.resetMasterToValueOutOfRange(text, LARGEST_FILE_NUMBER);
+  }
+  await forgetAppliedGtids(session);
+  if (binlog === undefined) return;
+  const status = await statusUnlessStopped(binlog).catch((error: unknown) => void requireHeldUp(error));
+  if (status?.file === '') return;
+  await inTransaction(storage, async (transaction) => {
+    const after = String(transaction.startTs);
+    const set = await transaction.get(binlogSettingsKey);
+    const before = set && decodeBinlogSettings(set);
+    const settings = before && { ...before, adopted: undefined, sides: restarted(before.sides, after) };
+    const start: BinlogStart = { uuid: binlog.serverUuid, after, purged: 0, firstFile, settings };
+    transaction.put(binlogStartKey, encodeBinlogRecord(start));
+    if (settings !== undefined) transaction.put(binlogSettingsKey, encodeBinlogRecord(settings));
+  });
+  storage.notices?.publish('settings');
+  await untilRestarted(session, binlog).catch((error: unknown) => {
+    const { errno, message } = requireHeldUp(error);
+    session.state.warn({ level: 'Warning', errno, message });
+  });
+}
+
+/** Waits for the new binlog, so that later readers use it. A stopped node polls for the reset every few seconds. */
+async function untilRestarted({ env }: Session, binlog: BinaryLog): Promise<void> {
+  for (let poll = 0; poll < RESTART_POLLS; poll++) {
+    if ((await statusUnlessStopped(binlog)) !== undefined) return;
+    await pause(env.timers, RESTART_POLL_MS);
+  }
+  await binlog.status();
+}
+
+/** Rethrows the error unless it says that the change feed does not advance, which must not prevent a reset. */
+function requireHeldUp(error: unknown): SqlError {
+  if (error instanceof SqlError && error.message.includes(BINLOG_IS_HELD_UP)) return error;
+  throw error;
+}
+
+/** Returns undefined while the binlog is stopped because the history that it needs was garbage collected. */
+async function statusUnlessStopped(binlog: BinaryLog): Promise<LogStatus | undefined> {
+  try {
+    return await binlog.status();
+  } catch (error) {
+    if (error instanceof SqlError && error.message.includes(BINLOG_HISTORY_LOST)) return undefined;
+    throw error;
+  }
+}

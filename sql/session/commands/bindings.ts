@@ -1,0 +1,144 @@
+/** CREATE BINDING, DROP BINDING, SET BINDING and SHOW BINDINGS. */
+
+import type { ValueOrPromise } from '../../../base/index.ts';
+import { sqlErrors } from '../../../engine/index.ts';
+import {
+  type BindingStatement,
+  bindingText,
+  type Hint,
+  type IndexHint,
+  parse,
+  type Statement,
+} from '../../../parser/index.ts';
+import { reportIgnored } from '../../statement/compatibility.ts';
+import type { BindingEdit } from '../plan-bindings/binding-store.ts';
+import { hintSites, isBindable } from '../plan-bindings/bound-statement.ts';
+import { MAX_BINDING_BYTES } from '../plan-bindings/limits.ts';
+import { bindingDigest, type PlanBinding } from '../plan-bindings/plan-binding.ts';
+import { countParameters } from '../plan-cache/prepared-texts.ts';
+import type { Answer, Session } from '../state/session.ts';
+import { answerShown } from './show/shown-rows.ts';
+
+type Scope = BindingStatement['scope'];
+
+export async function runBinding(session: Session, statement: BindingStatement, answer: Answer): Promise<void> {
+  const { action, scope } = statement;
+  if (statement.action === 'create') {
+    const binding = await newBinding(session, statement.original, statement.hinted);
+    await change(session, scope, binding.digest, () => binding);
+    return session.ok(answer);
+  }
+  const { target } = statement;
+  const { state, env } = session;
+  const digest =
+    'digest' in target ? target.digest.toLowerCase() : bindingDigest(state.database, read(session, target.text).text);
+  let isFound = false;
+  await change(session, scope, digest, (binding) => {
+    isFound = binding !== undefined;
+    if (binding === undefined || action === 'drop') return undefined;
+    const isEnabled = action === 'enable';
+    return binding.isEnabled === isEnabled ? binding : { ...binding, isEnabled, updatedMs: env.clock.nowMs() };
+  });
+  if (!isFound) {
+    const { errno, message } = sqlErrors.noSuchBinding(scope);
+    state.warn({ level: 'Warning', errno, message });
+  }
+  session.ok(answer);
+}
+
+async function change({ server, state }: Session, scope: Scope, digest: string, edit: BindingEdit): Promise<void> {
+  if (scope === 'global') await server.bindings.changeGlobal(digest, edit);
+  else state.useBindings(server.bindings.changeSession(state.bindings, digest, edit));
+}
+
+/** Parses and normalizes one of the statements inside a binding statement. */
+function read(session: Session, sql: string): { readonly statement: Statement; readonly text: string } {
+  const statement = parse(sql, session.plans.parsing);
+  if (!isBindable(statement)) throw sqlErrors.statementNotBindable();
+  return { statement, text: bindingText(sql, session.state.sqlMode) };
+}
+
+async function newBinding(session: Session, original: string, hintedSql: string): Promise<PlanBinding> {
+  const { state, env } = session;
+  if (Buffer.byteLength(hintedSql) > MAX_BINDING_BYTES) throw sqlErrors.bindingTooLong(MAX_BINDING_BYTES);
+  const { text } = read(session, original);
+  const hinted = read(session, hintedSql);
+  if (hinted.text !== text) throw sqlErrors.bindingMismatch(text, hinted.text);
+  await checkHints(session, hinted.statement, Buffer.from(hintedSql));
+  const nowMs = env.clock.nowMs();
+  return {
+    digest: bindingDigest(state.database, text),
+    database: state.database,
+    normalizedSql: text,
+    hintedSql,
+    sqlMode: String(state.variables.getByName('sql_mode')),
+    isEnabled: true,
+    createdMs: nowMs,
+    updatedMs: nowMs,
+    charset: String(state.variables.getByName('character_set_connection')),
+    collation: state.collationConnection.name,
+  };
+}
+
+/** Plans the hinted statement, which checks its names and privileges, and reports the hints that had no effect. */
+async function checkHints(session: Session, statement: Statement, source: Buffer): Promise<void> {
+  const { access, planner, plans, state } = session;
+  const obeyedHints = new Set<Hint | IndexHint>();
+  const types = new Array<undefined>(countParameters(statement)).fill(undefined);
+  const request = { ...plans.request(types), findBinding: undefined, obeyedHints };
+  const plan = await plans.made(request, () => planner.plan(statement, source, request));
+  access.check(plan.needs);
+  for (const site of hintSites(statement)) {
+    const hints = site.kind === 'table' ? site.indexHints : site.kind === 'join' ? [] : site.hints;
+    for (const hint of hints) {
+      if (obeyedHints.has(hint)) continue;
+      reportIgnored(state, { what: `${hintText(hint)} hint`, instead: 'the binding works without it' });
+    }
+  }
+}
+
+function hintText(hint: Hint | IndexHint): string {
+  if ('name' in hint) return `${hint.name}(${hint.argument})`;
+  const words = `${hint.action} index${hint.scope === undefined ? '' : ` for ${hint.scope}`}`.toUpperCase();
+  return `${words} (${hint.indexes.map(({ name }) => name).join(', ')})`;
+}
+
+const COLUMNS = [
+  'Original_sql',
+  'Bind_sql',
+  'Default_db',
+  'Status',
+  'Create_time',
+  'Update_time',
+  'Charset',
+  'Collation',
+  'Source',
+  'Sql_digest',
+  'Plan_digest',
+];
+
+/** Lists the bindings with TiDB's columns, the most recently changed first. */
+export function showBindings(session: Session, scope: Scope, where: string, answer: Answer): ValueOrPromise<void> {
+  const { server, state } = session;
+  const timeText = (ms: number): string => {
+    const local = new Date(ms + 1000 * state.timeZone.offsetSecondsAt(ms * 1000));
+    return local.toISOString().slice(0, -1).replace('T', ' ');
+  };
+  const { byDigest } = scope === 'global' ? server.bindings.global : state.bindings;
+  const rows = [...byDigest.values()]
+    .sort((left, right) => right.updatedMs - left.updatedMs)
+    .map((binding) => [
+      binding.normalizedSql,
+      binding.hintedSql,
+      binding.database ?? '',
+      binding.isEnabled ? 'enabled' : 'disabled',
+      timeText(binding.createdMs),
+      timeText(binding.updatedMs),
+      binding.charset,
+      binding.collation,
+      'manual',
+      binding.digest,
+      '',
+    ]);
+  return answerShown(session, COLUMNS, rows, where, answer);
+}

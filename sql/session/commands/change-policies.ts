@@ -1,0 +1,113 @@
+/** CREATE, ALTER, DROP and SHOW CREATE PLACEMENT POLICY. */
+
+import { identityOf, sqlErrors, type TableInfo } from '../../../engine/index.ts';
+import { type PlacementPolicyStatement, quoteIdentifier } from '../../../parser/index.ts';
+import { notePlacementIgnored } from '../../execution/ddl/placement-options.ts';
+import type { Catalog, SchemaEdit } from '../../schema/catalog/catalog.ts';
+import { type PlacementSettings, settingsText } from '../../schema/catalog/placement-policy.ts';
+import {
+  dropPolicy,
+  newestPolicies,
+  newPolicyId,
+  type Policies,
+  policyNamed,
+  putPolicy,
+  readPolicies,
+} from '../../schema/catalog/policy-store.ts';
+import { policiesOf } from '../../schema/placement/placed-table.ts';
+import { meaningOf } from '../../schema/placement/policy-rules.ts';
+import type { Answer, Session } from '../state/session.ts';
+import { answerRows, textColumn } from './rows.ts';
+
+const MAX_NAME = 64;
+const MAX_TEXT = 16_777_215;
+
+export async function runPlacementPolicy(
+  session: Session,
+  statement: PlacementPolicyStatement,
+  answer: Answer,
+): Promise<void> {
+  if (String(session.functions.systemVariable('session', 'tidb_placement_mode').value) === 'IGNORE') {
+    notePlacementIgnored(session.state);
+    return session.ok(answer);
+  }
+  const { catalog } = session.planner;
+  const settings = settingsOf(statement);
+  if (statement.action !== 'drop') meaningOf(settings);
+  const followed = await catalog.change((schema) => change(session, catalog, schema, statement, settings));
+  await followed?.();
+  session.ok(answer);
+}
+
+function settingsOf({ options }: PlacementPolicyStatement): PlacementSettings {
+  return Object.fromEntries(options.flatMap(({ name, value }) => (value === '' || value === 0 ? [] : [[name, value]])));
+}
+
+type Followed = (() => Promise<void>) | undefined;
+
+async function change(
+  session: Session,
+  catalog: Catalog,
+  schema: SchemaEdit,
+  { action, orReplace, isConditional, policy: { name } }: PlacementPolicyStatement,
+  settings: PlacementSettings,
+): Promise<Followed> {
+  const policies = await readPolicies(schema.transaction);
+  const known = policies.get(name.toLowerCase());
+  if (action === 'create' && !(known !== undefined && orReplace)) {
+    if (known !== undefined) {
+      if (!isConditional) throw sqlErrors.placementPolicyExists(known.name);
+      return note(session, sqlErrors.placementPolicyExists(known.name));
+    }
+    if (name === '' || name.length > MAX_NAME) throw sqlErrors.tooLongIdent(name);
+    putPolicy(schema, { id: await newPolicyId(schema), name, settings });
+    return undefined;
+  }
+  if (known === undefined && isConditional) return note(session, sqlErrors.placementPolicyNotExists(name));
+  const policy = policyNamed(policies, name);
+  if (action === 'drop') {
+    if (isUsed(schema, policy.name)) throw sqlErrors.placementPolicyInUse(policy.name);
+    dropPolicy(schema, policy);
+    return undefined;
+  }
+  const changed = { ...policy, settings };
+  putPolicy(schema, changed);
+  return await rulesFollow(catalog, schema, new Map(policies).set(name.toLowerCase(), changed), name);
+}
+
+function note({ state }: Session, { errno, message }: { readonly errno: number; readonly message: string }): undefined {
+  state.warn({ level: 'Note', errno, message });
+  return undefined;
+}
+
+function tablesWith(schema: SchemaEdit, policy: string): readonly TableInfo[] {
+  return [...schema.databases().values()].flatMap(({ tables }) =>
+    [...tables.values()].filter((table) =>
+      policiesOf(table).some((name) => name.toLowerCase() === policy.toLowerCase()),
+    ),
+  );
+}
+
+function isUsed(schema: SchemaEdit, policy: string): boolean {
+  const databases = [...schema.databases().values()];
+  const isDefault = databases.some(({ info }) => info.placement?.name.toLowerCase() === policy.toLowerCase());
+  return isDefault || tablesWith(schema, policy).length > 0;
+}
+
+function rulesFollow(catalog: Catalog, schema: SchemaEdit, policies: Policies, name: string): Promise<Followed> {
+  const tables = tablesWith(schema, name);
+  return (
+    catalog.placement?.followPolicies(new Set(tables.map(identityOf)), tables, policies) ?? Promise.resolve(undefined)
+  );
+}
+
+export async function showCreatePolicy(session: Session, name: string, answer: Answer): Promise<void> {
+  const policy = policyNamed(await newestPolicies(session.server.storage), name);
+  const text = `CREATE PLACEMENT POLICY ${quoteIdentifier(policy.name)} ${settingsText(policy.settings)}`.trimEnd();
+  answerRows(
+    session,
+    [textColumn('Policy', MAX_NAME), textColumn('Create Policy', MAX_TEXT)],
+    [[policy.name, text]],
+    answer,
+  );
+}

@@ -1,0 +1,49 @@
+/** Computes the metadata that PREPARE returns for a statement: its parameter types and result columns. */
+
+import { chain, type ValueOrPromise } from '../../../base/index.ts';
+import type { FieldType } from '../../../engine/index.ts';
+import type { Description, PreparedText } from '../plan-cache/prepared-texts.ts';
+import type { Session } from '../state/session.ts';
+import { namesTime } from '../state/stale-reads.ts';
+import { isLong } from '../state/statement-kinds.ts';
+import { validationTarget } from './prepare-validation.ts';
+import { findProcedure } from './programs/program-settings.ts';
+import { hasInto } from './select-into.ts';
+
+/** Resolves the names in the statement. A shared text caches the description for other sessions. */
+export function describePrepared(
+  session: Session,
+  text: PreparedText,
+): ValueOrPromise<Pick<Description, 'parameterTypes' | 'columns'>> {
+  const { statement, source, parameterCount } = text;
+  const types = new Array<FieldType | undefined>(parameterCount).fill(undefined);
+  const lookedUp = validationTarget(statement);
+  if (statement.kind === 'call') findProcedure(session, statement.procedure);
+  // The tables that a write reads in the past are known only when the time has been evaluated.
+  const readsPast = statement.kind !== 'query' && statement.kind !== 'explain' && namesTime(statement);
+  if (lookedUp === undefined || readsPast) return { parameterTypes: types, columns: [] };
+  const { version } = session.planner.schema();
+  if (text.description?.schemaVersion === version) {
+    session.access.check(text.description.needs);
+    return text.description;
+  }
+  const unknown = new Array<undefined>(parameterCount).fill(undefined);
+  const request = session.plans.request(unknown);
+  const describePlaceholder = (index: number, type: FieldType): void => void (types[index] ??= type);
+  const { planner } = session;
+  const describing = { ...request, describePlaceholder };
+  const plan = session.plans.withLog(() =>
+    isLong(statement)
+      ? session.plans.runSteps(planner.planInSteps(lookedUp, source, describing))
+      : planner.plan(lookedUp, source, describing),
+  );
+  return chain(plan, (ready) => {
+    const { needs } = ready;
+    session.access.check(needs);
+    const columns = statement.kind === 'query' && !hasInto(statement) ? ready.columns : [];
+    const description = { schemaVersion: version, parameterTypes: types, columns, needs };
+    const isForAll = ready.cacheable && request.fitsKey() && session.state.warningCount === 0;
+    if (text.key !== undefined && isForAll) text.description = description;
+    return description;
+  });
+}

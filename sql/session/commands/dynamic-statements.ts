@@ -1,0 +1,85 @@
+/** PREPARE, EXECUTE and DEALLOCATE PREPARE, and the simple commands DO, USE and HELP. */
+
+import { chain, type ValueOrPromise, withFinally } from '../../../base/index.ts';
+import { Decimal, sqlErrors, type TypedValue } from '../../../engine/index.ts';
+import type { DoStatement, ExecuteStatement, PrepareStatement } from '../../../parser/index.ts';
+import { traitsOf } from '../../statement/traits.ts';
+import { CapturingWriter } from '../state/capture.ts';
+import type { Answer, Session } from '../state/session.ts';
+import type { Commands } from './command.ts';
+import { describePrepared } from './describe-prepared.ts';
+
+export const SESSION_COMMANDS = {
+  use: (session, { database }, answer) => {
+    session.useDatabase(database.name);
+    session.ok(answer);
+  },
+  do: runDo,
+  prepare: runPrepare,
+  execute: runExecute,
+  deallocate: (session, { name }, answer) => {
+    session.prepared.deleteNamed(name.name);
+    session.ok(answer);
+  },
+  help: (session, _, answer) =>
+    session.statements.runText("SELECT '' AS name, '' AS description, '' AS example LIMIT 0", answer),
+  comment: (session, _, answer) => session.ok(answer),
+} satisfies Commands;
+
+function runPrepare(session: Session, statement: PrepareStatement, answer: Answer): ValueOrPromise<void> {
+  const { name, source } = statement;
+  // A previous statement of this name is deallocated even if the new one fails to prepare.
+  session.prepared.forgetNamed(name.name);
+  const text = source.kind === 'text' ? source.text : textOf(session.functions.userVariable(source.name));
+  const prepared = session.statements.parsePrepared(Buffer.from(text, 'utf8'));
+  if (!traitsOf(prepared.statement).isPreparable) throw sqlErrors.unsupportedPs();
+  return chain(describePrepared(session, prepared.text), () => {
+    session.prepared.addNamed(name.name, prepared);
+    session.ok(answer, 0, 'Statement prepared');
+  });
+}
+
+/** An unset variable is the statement NULL, which does not parse. */
+function textOf({ value }: TypedValue): string {
+  if (value === null) return 'NULL';
+  return value instanceof Uint8Array ? Buffer.from(value).toString('utf8') : String(value);
+}
+
+function runExecute(session: Session, statement: ExecuteStatement, answer: Answer): ValueOrPromise<void> {
+  const prepared = session.prepared.named(statement.name.name, 'EXECUTE');
+  const parameters = statement.variables.map(({ name }) => ({
+    ...session.functions.userVariable(name),
+    store: (value: TypedValue) => session.functions.setUserVariable(name, value),
+  }));
+  if (prepared.isRunning === true) throw sqlErrors.psNoRecursion();
+  prepared.isRunning = true;
+  return withFinally(
+    () =>
+      session.server.runningStatementMemory.hold(prepared.memoryBytes, () =>
+        session.statements.runPrepared(prepared, parameters, answer),
+      ),
+    () => {
+      prepared.isRunning = false;
+    },
+  );
+}
+
+/** DO evaluates its expressions and discards the results. */
+async function runDo(session: Session, statement: DoStatement, answer: Answer, source: Buffer): Promise<void> {
+  const texts = statement.expressions.map(({ start, end }) => source.toString('utf8', start, end));
+  await session.statements.runText(`SELECT ${texts.join(', ')}`, {
+    writer: new CapturingWriter(),
+    more: false,
+    isExpression: true,
+  });
+  session.ok(answer);
+}
+
+/** Converts a value to an integer for statements such as KILL. Returns undefined if it is not a number. */
+export function integerOf({ value }: TypedValue): number | undefined {
+  if (typeof value === 'number') return Math.trunc(value);
+  if (typeof value === 'bigint') return Number(value);
+  if (value instanceof Decimal) return Number(value.toBigInt());
+  const parsed = typeof value === 'string' ? Number.parseInt(value, 10) : Number.NaN;
+  return Number.isNaN(parsed) ? undefined : parsed;
+}

@@ -1,0 +1,44 @@
+/**
+ * EXPLAIN FOR CONNECTION. It plans the statement that another connection of this server is running, so it shows the
+ * plan that would be chosen now.
+ */
+
+import { chain, type ValueOrPromise } from '../../../base/index.ts';
+import { sqlErrors } from '../../../engine/index.ts';
+import type { ExplainStatement } from '../../../parser/index.ts';
+import type { Answer, Session } from '../state/session.ts';
+import { integerOf } from './dynamic-statements.ts';
+import { literalValue } from './literal-value.ts';
+
+const EXPLAINED = /^\s*(select|with|table|values|\(|insert|replace|update|delete)/i;
+
+export function explainConnection(
+  session: Session,
+  { format, target: what }: ExplainStatement,
+  answer: Answer,
+): ValueOrPromise<void> {
+  // EXPLAIN of a statement is handled by the planner and does not get here.
+  const id = what.kind === 'connection' ? literalValue(session, what.id) : undefined;
+  const connectionId = id === undefined ? 0 : (integerOf(id) ?? 0);
+  const target = session.server.processes.find(connectionId);
+  if (target === undefined) throw sqlErrors.noSuchThread(connectionId);
+  if (!session.process.ownsConnectionsOf(target.user) && !session.access.holdsGlobally('PROCESS', 'SUPER')) {
+    throw sqlErrors.accessDenied(session.process.user, session.process.host, true);
+  }
+  const text = target.statementText();
+  if (text === null || target === session.process || !EXPLAINED.test(text)) throw sqlErrors.explainNotSupported();
+  const { state } = session;
+  const own = state.database;
+  const back = (): void => state.useDatabase(own);
+  state.useDatabase(target.database());
+  try {
+    const done = session.statements.runText(
+      `EXPLAIN ${format === undefined ? '' : `FORMAT=${format} `}${text}`,
+      answer,
+    );
+    return chain(done instanceof Promise ? done.finally(back) : done, back);
+  } catch (error) {
+    back();
+    throw error;
+  }
+}

@@ -1,0 +1,34 @@
+/** The result set of table maintenance statements, which has status messages for each table. */
+
+import { sqlErrors } from '../../../engine/index.ts';
+import type { PartitionNames, TableName } from '../../../parser/index.ts';
+import type { ResultColumn } from '../../statement/result.ts';
+import type { Session } from '../state/session.ts';
+import { textColumn } from './rows.ts';
+
+export const MAINTENANCE_COLUMNS: readonly ResultColumn[] = ['Table', 'Op', 'Msg_type', 'Msg_text'].map((name) =>
+  textColumn(name, 128),
+);
+
+/** Throws 1046. */
+export function qualifiedName(session: Session, table: TableName): string {
+  const schema = table.schema?.name ?? session.state.database;
+  if (schema === null) throw sqlErrors.noDb();
+  return `${schema}.${table.name.name}`;
+}
+
+/** Returns the error messages if the table lacks a partition that the statement names, and undefined otherwise. */
+export function wrongPartitions(
+  { planner, state }: Session,
+  table: TableName,
+  names: PartitionNames,
+): readonly (readonly [type: string, text: string])[] | undefined {
+  const schema = table.schema?.name ?? state.database ?? '';
+  const partitioning = planner.schema().table(schema, table.name.name)?.partitioning;
+  const failed = ['status', 'Operation failed'] as const;
+  if (partitioning === undefined) return [['Error', sqlErrors.partitionMgmtOnNonpartitioned().message], failed];
+  const parts = partitioning.partitions.flatMap((partition) => [partition, ...partition.subpartitions]);
+  const known = new Set(parts.map(({ name }) => name.toLowerCase()));
+  if (names === 'all' || names.every(({ name }) => known.has(name.toLowerCase()))) return undefined;
+  return [['Error', sqlErrors.dropPartitionNonExistent(`${schema}.${table.name.name}`).message], failed];
+}

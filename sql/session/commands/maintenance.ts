@@ -1,0 +1,162 @@
+/**
+ * FLUSH, RESET, KILL and the table maintenance statements. Most maintenance has nothing to do, because tables have no
+ * files of their own.
+ */
+
+import { reportIfBug } from '../../../base/index.ts';
+import { type Datum, sqlErrors } from '../../../engine/index.ts';
+import type {
+  FlushStatement,
+  KillStatement,
+  ResetStatement,
+  TableMaintenance,
+  TableName,
+} from '../../../parser/index.ts';
+import { accountName } from '../../schema/privilege/account-store.ts';
+import { reloadsTls } from '../../schema/privilege/other-statements.ts';
+import { isSystemRole } from '../../schema/privilege/roles.ts';
+import type { Process } from '../monitoring/process-list.ts';
+import type { Answer, Session } from '../state/session.ts';
+import { runAnalyze } from './analyze.ts';
+import { resetBinaryLogs, rotateBinaryLog } from './binary-logs.ts';
+import type { Commands } from './command.ts';
+import { integerOf } from './dynamic-statements.ts';
+import { literalValue } from './literal-value.ts';
+import { flushTables } from './locks.ts';
+import { logged } from './logged-statements.ts';
+import { MAINTENANCE_COLUMNS, qualifiedName, wrongPartitions } from './maintenance-rows.ts';
+import { optimizeTable } from './optimize-table.ts';
+import { answerRows } from './rows.ts';
+import { checksumTables, checkTable } from './table-checks.ts';
+
+export const MAINTENANCE_COMMANDS = {
+  flush: logged(runFlush),
+  'analyze-table': logged(runAnalyze),
+  'table-maintenance': logged(runMaintenance),
+  reset: runReset,
+  kill: runKill,
+  other: (session, statement, answer) => {
+    if (!reloadsTls(statement)) throw sqlErrors.notSupportedYet(statement.command);
+    runReloadTls(session, answer);
+  },
+} satisfies Commands;
+
+async function runKill(session: Session, statement: KillStatement, answer: Answer, source: Buffer): Promise<void> {
+  const { id } = statement;
+  const value = literalValue(session, id) ?? (await session.statements.evaluate(source.subarray(id.start, id.end)));
+  const connectionId = integerOf(value) ?? 0;
+  const { processes, gateways } = session.server;
+  const target = processes.find(connectionId);
+  if (!(await mayKill(session, connectionId, target))) throw sqlErrors.killDenied(connectionId);
+  if (target !== undefined) target.kill(statement.target);
+  else if (gateways !== undefined) await gateways.kill(connectionId, statement.target);
+  else throw sqlErrors.noSuchThread(connectionId);
+  if (target === session.process && statement.target === 'query') session.checkKilled();
+  session.ok(answer);
+}
+
+/**
+ * Users may kill their own connections, and administrators those of others. Killing a system user's connection also
+ * requires SYSTEM_USER.
+ */
+async function mayKill(session: Session, connectionId: number, target: Process | undefined): Promise<boolean> {
+  const { access, server } = session;
+  const isAdministrator = access.holdsGlobally('SUPER', 'CONNECTION_ADMIN');
+  if (isAdministrator && access.holdsGlobally('SYSTEM_USER')) return true;
+  const found = target ?? (await server.gateways?.processes())?.find(({ id }) => id === connectionId);
+  // A connection that no gateway has listed is not killed: its gateway may only have failed to respond.
+  if (found === undefined) throw sqlErrors.noSuchThread(connectionId);
+  if (session.process.ownsConnectionsOf(found.user)) return true;
+  if (!isAdministrator) return false;
+  if (target !== undefined) return !target.isSystemUser;
+  const account = await server.accounts.match(found.user, found.host);
+  return account === undefined || !isSystemRole(server.accounts, accountName(account.user, account.host));
+}
+
+async function runFlush(session: Session, statement: FlushStatement, answer: Answer): Promise<void> {
+  if (statement.targets.includes('tables')) {
+    session.handlers.rewind();
+    await flushTables(session, statement);
+  }
+  if (statement.targets.includes('privileges')) {
+    await session.server.accounts.reload();
+    session.server.usage.forgetAll();
+  }
+  if (statement.targets.includes('user_resources')) session.server.usage.forgetHours();
+  if (statement.targets.some((target) => target.endsWith('logs'))) await session.server.logs.reopen();
+  if (statement.targets.some((target) => target === 'logs' || target === 'binary logs')) await rotateBinaryLog(session);
+  session.ok(answer);
+}
+
+/**
+ * ALTER INSTANCE RELOAD TLS only warns. tls_version applies as soon as it is set, and certificates are read only at
+ * startup.
+ */
+function runReloadTls(session: Session, answer: Answer): void {
+  const { errno, message } = sqlErrors.notSupportedYet('reloading certificates without a restart');
+  session.state.warn({ level: 'Warning', errno, message });
+  session.ok(answer);
+}
+
+async function runReset(session: Session, statement: ResetStatement, answer: Answer): Promise<void> {
+  const [what, name] = statement.target.split(/\s+/);
+  if (what === 'master' || what === 'binary') {
+    await resetBinaryLogs(session, statement.target);
+    session.ok(answer);
+    return;
+  }
+  if (what !== 'persist') throw sqlErrors.notSupportedYet(`RESET ${statement.target.toUpperCase()}`);
+  await session.server.persisted.reset(name === '' ? undefined : name);
+  session.ok(answer);
+}
+
+function maintenanceText(operation: string, ofPartitions: boolean): readonly (readonly [type: string, text: string])[] {
+  if (operation === 'repair' ? !ofPartitions : operation !== 'check') {
+    return [['note', `The storage engine for the table doesn't support ${operation}`]];
+  }
+  return [['status', 'OK']];
+}
+
+async function runMaintenance(session: Session, statement: TableMaintenance, answer: Answer): Promise<void> {
+  const { operation, tables, options, partitions, keyCache } = statement;
+  if (operation === 'checksum') return checksumTables(session, tables, options, answer);
+  if (keyCache !== undefined && keyCache.toLowerCase() !== 'default') throw sqlErrors.unknownKeyCache(keyCache);
+  const rows: Datum[][] = [];
+  for (const table of tables) {
+    const name = qualifiedName(session, table);
+    const missing = !(await exists(session, table));
+    if (missing)
+      rows.push(
+        [name, operation, 'Error', `Table '${name}' doesn't exist`],
+        [name, operation, 'status', 'Operation failed'],
+      );
+    else if (partitions !== undefined && wrongPartitions(session, table, partitions) !== undefined)
+      for (const [type, text] of wrongPartitions(session, table, partitions) ?? [])
+        rows.push([name, operation, type, text]);
+    else if (operation === 'optimize')
+      for (const [type, text] of await optimizeTable(session, table, partitions))
+        rows.push([name, operation, type, text]);
+    else {
+      const reads = operation === 'check' && isStored(session, table) && options.join() !== 'for upgrade';
+      const messages = reads ? await checkTable(session, table) : maintenanceText(operation, partitions !== undefined);
+      for (const [type, text] of messages) rows.push([name, operation, type, text]);
+    }
+  }
+  answerRows(session, MAINTENANCE_COLUMNS, rows, answer);
+}
+
+/** Returns false for views and system tables, which have no stored data to check. */
+function isStored({ planner, state }: Session, { schema, name }: TableName): boolean {
+  const table = planner.schema().table(schema?.name ?? state.database ?? '', name.name);
+  return table !== undefined && table.view === undefined;
+}
+
+async function exists(session: Session, table: TableName): Promise<boolean> {
+  try {
+    session.planner.fieldList(table.schema?.name ?? session.state.database, table.name.name);
+    return true;
+  } catch (error) {
+    reportIfBug(error);
+    return false;
+  }
+}

@@ -1,0 +1,45 @@
+/** OPTIMIZE TABLE, which compacts the table's keys in the stores and updates its statistics. */
+
+import type { KeyRange } from '../../../base/index.ts';
+import { sqlErrors, tableRanges } from '../../../engine/index.ts';
+import type { PartitionNames, TableName } from '../../../parser/index.ts';
+import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
+import { sqlErrorOfPd } from '../cluster/pd-errors.ts';
+import type { Session } from '../state/session.ts';
+import { analyzeTable } from './analyze.ts';
+
+type Message = readonly [type: string, text: string];
+
+/** Returns the result messages, which are InnoDB's, and a warning for each store that failed. */
+export async function optimizeTable(
+  session: Session,
+  name: TableName,
+  partitions: PartitionNames | undefined,
+): Promise<readonly Message[]> {
+  const table = session.planner.schema().table(name.schema?.name ?? session.state.database ?? '', name.name.name);
+  const isStored = table !== undefined && table.view === undefined && !isTemporaryTable(table);
+  const failures = isStored ? await compact(session, tableRanges(table)) : [];
+  await analyzeTable(session, name);
+  const note =
+    partitions === undefined
+      ? 'Table does not support optimize, doing recreate + analyze instead'
+      : 'Table does not support optimize on partitions. All partitions will be rebuilt and analyzed.';
+  return [['note', note], ...failures, ['status', 'OK']];
+}
+
+async function compact(session: Session, ranges: readonly KeyRange[]): Promise<readonly Message[]> {
+  const { cluster, gateways, sharedPlanner } = session.server;
+  const unsupported = (what: string): readonly Message[] => {
+    const { errno, message } = sqlErrors.notSupportedYet(`compaction by OPTIMIZE TABLE ${what}`);
+    session.state.warn({ level: 'Warning', errno, message: `${message}; only the statistics were updated` });
+    return [];
+  };
+  if (cluster?.isTikv === true) return unsupported('on TiKV');
+  if (cluster?.compact === undefined) return [];
+  if (gateways !== undefined && !sharedPlanner.catalog.features.has('manual-compaction'))
+    return unsupported('before the upgrade of the cluster is finished');
+  const failures = await cluster
+    .compact(ranges, () => session.checkKilled())
+    .catch((error: unknown) => Promise.reject(sqlErrorOfPd(error)));
+  return failures.map(({ storeId, reason }) => ['Warning', `Store ${storeId} did not compact the table: ${reason}`]);
+}

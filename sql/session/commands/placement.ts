@@ -1,0 +1,39 @@
+/** ADMIN WHY REGION n and ADMIN WHY STORE n, which explain PD's scheduling decisions. */
+
+import { sqlErrors } from '../../../engine/index.ts';
+import type { AdminAnswer, AdminQuestion } from '../../../pd/index.ts';
+import { sqlErrorOfPd } from '../cluster/pd-errors.ts';
+import type { Answer, Session } from '../state/session.ts';
+import { answerRows, textColumn } from './rows.ts';
+
+const TEXT_LENGTH = 1024;
+const REASON_COLUMNS = [textColumn('ABOUT', 64), textColumn('VERDICT', 64), textColumn('REASON', TEXT_LENGTH)];
+
+/**
+ * Sends a request to PD. Throws error 1235 if the storage has no regions, 9001 if PD is unreachable, and 1105 if PD
+ * rejects the request.
+ */
+export async function requestFromPd<Question extends AdminQuestion>(
+  { server }: Session,
+  question: Question,
+): Promise<AdminAnswer<Question['kind']>> {
+  if (server.cluster === undefined) throw sqlErrors.notSupportedYet('regions on this storage');
+  try {
+    return await server.cluster.ask(question);
+  } catch (error) {
+    throw sqlErrorOfPd(error);
+  }
+}
+
+export async function explainSchedule(
+  session: Session,
+  { subject, id }: { readonly subject: 'region' | 'store'; readonly id: number },
+  answer: Answer,
+): Promise<void> {
+  const reasons =
+    subject === 'region'
+      ? await requestFromPd(session, { kind: 'why-region', regionId: id })
+      : await requestFromPd(session, { kind: 'why-store', storeId: id });
+  const rows = reasons.map(({ about, verdict, text }) => [about, verdict, text]);
+  answerRows(session, REASON_COLUMNS, rows, answer);
+}

@@ -1,0 +1,303 @@
+/**
+ * The interface from a running stored program to its session. The statements of a procedure that a client calls run as
+ * if the client had sent them. Those of a function or trigger run inside the invoking statement.
+ */
+
+import { isPromise, type ValueOrPromise } from '../../../../base/index.ts';
+import {
+  type Batch,
+  type Datum,
+  type EvaluationContext,
+  type SpillableRowBuffer,
+  type SqlWarning,
+  sqlErrors,
+  type TypedValue,
+} from '../../../../engine/index.ts';
+import type { SetAssignment, Statement, TableName } from '../../../../parser/index.ts';
+import { argumentValues, compiledProgram, runProcedure } from '../../../execution/program/compiled-program.ts';
+import type { Condition } from '../../../execution/program/conditions.ts';
+import type { BodySql, BufferedRows, CallArgument, ProgramHost } from '../../../execution/program/program-host.ts';
+import type { PlanEnvironment } from '../../../planning/binder/bind-context.ts';
+import type { ResultWriter } from '../../../protocol/mysql/session-port.ts';
+import type { Diagnostics } from '../../../statement/diagnostics.ts';
+import type { Need } from '../../../statement/required-privileges.ts';
+import type { OkResult, ResultColumn } from '../../../statement/result.ts';
+import type { PreparedStatement } from '../../plan-cache/prepared-statements.ts';
+import type { Session } from '../../state/session.ts';
+import { StatementRun } from '../../state/statement-run.ts';
+import { recordFailure } from '../../state/transaction-errors.ts';
+import { userVariableOf } from '../../variables/typed-variable.ts';
+import { defaultAssignment, expressionAssignment } from '../set-variable.ts';
+import type { InnerRunner } from './inner-runner.ts';
+import { findProcedure, insideProgram } from './program-settings.ts';
+
+/** Collects the rows of a query whose result the program itself uses. */
+class KeepingWriter implements ResultWriter {
+  found: readonly ResultColumn[] = [];
+  readonly kept: Datum[][] = [];
+  readonly #maxRows: number;
+
+  constructor(maxRows: number) {
+    this.#maxRows = maxRows;
+  }
+
+  ok(): void {}
+
+  columns(columns: readonly ResultColumn[]): void {
+    this.found = columns;
+  }
+
+  rows(batch: Batch): void {
+    if (this.kept.length + batch.length > this.#maxRows) throw sqlErrors.tooManyRows();
+    for (let row = 0; row < batch.length; row++) {
+      this.kept.push(batch.columns.map((column) => column.values[row] ?? null));
+    }
+  }
+
+  end(): void {}
+}
+
+/** Buffers the rows of a cursor. */
+class HoldingWriter implements ResultWriter {
+  held: SpillableRowBuffer | undefined;
+  readonly #session: Session;
+
+  constructor(session: Session) {
+    this.#session = session;
+  }
+
+  ok(): void {}
+
+  columns(columns: readonly ResultColumn[]): void {
+    this.held = this.#session.holdRows(columns.map(({ type }) => type));
+  }
+
+  rows(batch: Batch): ValueOrPromise<void> {
+    return this.held?.append(batch);
+  }
+
+  end(): void {}
+}
+
+/**
+ * Forwards a procedure's result sets to the client. Each is flagged as having more results, until the final OK of CALL.
+ */
+export class ProcedureWriter implements ResultWriter {
+  readonly #client: ResultWriter;
+
+  constructor(client: ResultWriter) {
+    this.#client = client;
+  }
+
+  get rowFormat(): ResultWriter['rowFormat'] {
+    return this.#client.rowFormat;
+  }
+
+  ok(_result: OkResult): void {}
+
+  columns(columns: readonly ResultColumn[]): void {
+    this.#client.columns(columns, true);
+  }
+
+  rows(batch: Batch): ValueOrPromise<void> {
+    return this.#client.rows(batch);
+  }
+
+  end(warnings: number): void {
+    this.#client.end(warnings, true);
+  }
+}
+
+/** Rejects result sets, which functions and triggers must not return. */
+export class RefusingWriter implements ResultWriter {
+  readonly #kind: string;
+
+  constructor(kind: string) {
+    this.#kind = kind;
+  }
+
+  ok(): void {}
+
+  columns(): void {
+    throw sqlErrors.spNoRetset(this.#kind);
+  }
+
+  rows(): void {}
+
+  end(): void {}
+}
+
+export interface HostOptions {
+  /** Runs the program's statements if the program is nested in another statement. */
+  readonly inner: InnerRunner | undefined;
+  /** The enclosing statement, or that of the calling program. */
+  readonly outer: StatementRun | undefined;
+  readonly writer: ResultWriter;
+  readonly handled: () => Condition | undefined;
+}
+
+export class BodyHost implements ProgramHost {
+  readonly options: HostOptions;
+  readonly #strict: StatementRun;
+  readonly lenient: StatementRun;
+  readonly conditions: StatementRun;
+  readonly #session: Session;
+
+  constructor(session: Session, options: HostOptions) {
+    this.#session = session;
+    this.options = options;
+    this.#strict = new StatementRun(session, [], 'update', false, 0, options.outer);
+    this.lenient = new StatementRun(session, [], 'select', false, 0, options.outer);
+    const changesRows = options.outer !== undefined && options.outer.statementKind !== 'select';
+    this.conditions = changesRows ? this.#strict : this.lenient;
+  }
+
+  get evaluation(): EvaluationContext {
+    return this.#strict;
+  }
+
+  get settings(): object {
+    return this.#session.state.planSettings;
+  }
+
+  get diagnostics(): Diagnostics {
+    return this.#session.state.diagnostics;
+  }
+
+  set diagnostics(diagnostics: Diagnostics) {
+    this.#session.state.diagnostics = diagnostics;
+  }
+
+  get rowCount(): number {
+    return this.#session.state.rowCount;
+  }
+
+  set rowCount(rows: number) {
+    this.#session.state.rowCount = rows;
+  }
+
+  get handled(): Condition | undefined {
+    return this.options.handled();
+  }
+
+  environment(): PlanEnvironment {
+    return this.#session.planner.environmentOf(this.#session.plans.request([]));
+  }
+
+  checkPrivileges(needs: readonly Need[]): void {
+    this.#session.access.check(needs);
+  }
+
+  beginStatement(): void {
+    this.#session.state.startDiagnostics();
+    if (this.options.inner !== undefined) return;
+    this.#strict.restartClock();
+    this.lenient.restartClock();
+  }
+
+  pause(): Promise<void> | undefined {
+    this.#strict.checkInterrupted();
+    return this.#strict.yieldIfDue();
+  }
+
+  run(statement: BodySql, parameters: readonly TypedValue[]): ValueOrPromise<void> {
+    return this.#runTo(statement, parameters, this.options.writer);
+  }
+
+  #runTo(statement: BodySql, parameters: readonly TypedValue[], writer: ResultWriter): ValueOrPromise<void> {
+    const { inner } = this.options;
+    const prepared = this.#prepared(statement);
+    if (inner !== undefined) return inner.runTo(prepared, parameters, writer);
+    // A procedure's statement runs like one that the client has sent.
+    const { state, statements } = this.#session;
+    const fail = (error: unknown): never => {
+      throw recordFailure(state, error);
+    };
+    statements.begin();
+    try {
+      const done = statements.runPrepared(prepared, parameters, {
+        writer,
+        more: true,
+        isExpression: prepared.isExpression,
+      });
+      return isPromise(done) ? done.catch(fail) : done;
+    } catch (error) {
+      return fail(error);
+    }
+  }
+
+  /**
+   * Plans are cached with the statement and shared by all sessions. A session with temporary tables keeps its own
+   * copies.
+   */
+  #prepared(statement: BodySql): PreparedStatement {
+    const { temporary } = this.#session.plans;
+    if (temporary === undefined) return statement as PreparedStatement;
+    let known = ownStatements.get(temporary);
+    if (known === undefined) ownStatements.set(temporary, (known = new WeakMap()));
+    let own = known.get(statement);
+    if (own === undefined) known.set(statement, (own = { ...statement, plan: undefined }));
+    return own;
+  }
+
+  async query(statement: BodySql, parameters: readonly TypedValue[], maxRows: number): Promise<BufferedRows> {
+    const writer = new KeepingWriter(maxRows);
+    await this.#runTo(statement, parameters, writer);
+    return { columns: writer.found, rows: writer.kept };
+  }
+
+  async hold(statement: BodySql, parameters: readonly TypedValue[]): Promise<SpillableRowBuffer> {
+    const writer = new HoldingWriter(this.#session);
+    try {
+      await this.#runTo(statement, parameters, writer);
+    } catch (error) {
+      await writer.held?.close();
+      throw error;
+    }
+    return writer.held ?? this.#session.holdRows([]);
+  }
+
+  call(procedure: TableName, args: readonly CallArgument[]): ValueOrPromise<void> {
+    return callProcedure(this.#session, procedure, args, this.options);
+  }
+
+  warn(warning: SqlWarning): void {
+    this.#session.state.warn(warning);
+  }
+
+  setUserVariable(name: string, value: TypedValue): void {
+    this.#session.state.setUserVariable(name, userVariableOf(value));
+  }
+
+  assign(assignment: SetAssignment, value: TypedValue | undefined): ValueOrPromise<void> {
+    const statement: Statement = { kind: 'set', assignments: [assignment], start: 0, end: 0 };
+    if (assignment.kind !== 'system-variable') return this.run({ statement, source: NO_SOURCE, parameterCount: 0 }, []);
+    // The program has computed the value, so the statement bypasses the dispatcher and must be authorized here.
+    this.#session.statements.authorize(statement);
+    const { scope, name } = assignment;
+    // The calling statement is logged as a whole.
+    if (name === 'sql_log_bin' && this.options.inner !== undefined) throw sqlErrors.sqlLogBinInFunction();
+    if (value === undefined) return defaultAssignment(this.#session, scope, name)();
+    return expressionAssignment(this.#session, scope, name, value)();
+  }
+}
+
+const NO_SOURCE = Buffer.alloc(0);
+
+const ownStatements = new WeakMap<object, WeakMap<BodySql, PreparedStatement>>();
+
+/** The arguments belong to the caller: they are evaluated and assigned outside the procedure. Throws 1046, 1305, 1370 and 1456. */
+export async function callProcedure(
+  session: Session,
+  procedure: TableName,
+  args: readonly CallArgument[],
+  options: HostOptions,
+): Promise<void> {
+  const { info, fullName } = findProcedure(session, procedure);
+  const program = compiledProgram(session.env.host, info);
+  const values = await argumentValues(program, fullName, args);
+  const results = await insideProgram(session, program, () =>
+    runProcedure(program, new BodyHost(session, options), values),
+  );
+  for (const { index, name, value } of results) args[index]?.store?.(value, name);
+}

@@ -1,0 +1,20 @@
+/** Runs the body of an event in an internal session. */
+
+import { compiledProgram, runEvent as runEventBody } from '../../../execution/program/compiled-program.ts';
+import type { ProgramInfo } from '../../../statement/program-info.ts';
+import { CapturingWriter } from '../../state/capture.ts';
+import type { Session } from '../../state/session.ts';
+import { BodyHost } from './body-host.ts';
+import { insideProgram } from './program-settings.ts';
+
+/** Discards the results of the event's queries. */
+class UnseenWriter extends CapturingWriter {
+  override rows(): void {}
+}
+
+export async function runEvent(session: Session, info: ProgramInfo): Promise<void> {
+  const host = { inner: undefined, outer: undefined, writer: new UnseenWriter(), handled: () => undefined };
+  if (info.event !== undefined) session.state.variables.setByName('time_zone', info.event.timeZone);
+  const program = compiledProgram(session.env.host, info);
+  await insideProgram(session, program, () => runEventBody(program, new BodyHost(session, host)));
+}

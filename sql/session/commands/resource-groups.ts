@@ -1,0 +1,122 @@
+/** CREATE, ALTER and DROP RESOURCE GROUP, SET RESOURCE GROUP, QUERY WATCH. */
+
+import { createHash } from 'node:crypto';
+import { fieldTypes, sqlErrors } from '../../../engine/index.ts';
+import {
+  digestText,
+  type QueryWatchStatement,
+  type ResourceGroupStatement,
+  type SetResourceGroup,
+} from '../../../parser/index.ts';
+import type { RunawayWatch } from '../resource-groups/group-store.ts';
+import {
+  actionOf,
+  createGroupText,
+  DEFAULT_GROUP,
+  groupKey,
+  newGroup,
+  type ResourceGroup,
+  SYSTEM_GROUP,
+  withOptions,
+} from '../resource-groups/resource-group.ts';
+import type { Answer, Session } from '../state/session.ts';
+import type { Commands } from './command.ts';
+import { answerRows, resultColumn, textColumn } from './rows.ts';
+
+export const RESOURCE_GROUP_COMMANDS = {
+  'resource-group': runResourceGroup,
+  'set-resource-group': setResourceGroup,
+  'query-watch': runQueryWatch,
+} satisfies Commands;
+
+async function runResourceGroup(
+  session: Session,
+  { action, name, conditional, options }: ResourceGroupStatement,
+  answer: Answer,
+): Promise<void> {
+  const { resources, env } = session.server;
+  const isPermanent = groupKey(name) === DEFAULT_GROUP || groupKey(name) === SYSTEM_GROUP;
+  if (action === 'drop' && isPermanent) throw sqlErrors.disallowedOperation('Drop operation');
+  await resources.groups.change(name, (group) => {
+    const isWrong = action === 'create' ? group !== undefined : group === undefined;
+    if (!isWrong)
+      return action === 'drop'
+        ? undefined
+        : withOptions(group ?? newGroup(name), options, env.host.machineProcessors ?? env.host.processors);
+    const error = group === undefined ? sqlErrors.resourceGroupNotExists(name) : sqlErrors.resourceGroupExists(name);
+    if (!conditional) throw error;
+    session.state.warn({ level: 'Note', errno: error.errno, message: error.message });
+    return group;
+  });
+  resources.groupsChanged();
+  session.ok(answer);
+}
+
+/** Throws 3651 and 3657. */
+export function requireGroup(session: Session, name: string): ResourceGroup {
+  const group = session.server.resources.groups.find(name);
+  if (group === undefined) throw sqlErrors.resourceGroupNotExists(name);
+  if (!group.isEnabled) throw sqlErrors.resourceGroupDisabled(name);
+  return group;
+}
+
+/** SHOW CREATE RESOURCE GROUP. */
+export function showCreateGroup(session: Session, name: string, answer: Answer): void {
+  const group = session.server.resources.groups.find(name);
+  if (group === undefined) throw sqlErrors.resourceGroupNotExists(name);
+  const columns = [textColumn('Resource_Group', 64), textColumn('Create Resource Group', 1024)];
+  answerRows(session, columns, [[group.name, createGroupText(group)]], answer);
+}
+
+function setResourceGroup(session: Session, { name, threads }: SetResourceGroup, answer: Answer): void {
+  requireGroup(session, name.name);
+  const { processes } = session.server;
+  const targets = threads.length === 0 ? [session.process] : threads.map((id) => processes.find(id));
+  targets.forEach((target, i) => {
+    if (target === undefined) throw sqlErrors.noSuchThread(threads[i] ?? 0);
+  });
+  for (const target of targets) if (target !== undefined) target.resourceGroup = name.name;
+  session.ok(answer);
+}
+
+const WATCH_COLUMNS = [resultColumn('id', fieldTypes.bigint())];
+
+const WATCHES: ReadonlyMap<string, RunawayWatch['watch']> = new Map([
+  ['EXACT', 'EXACT'],
+  ['SIMILAR', 'SIMILAR'],
+  ['PLAN', 'PLAN'],
+  ['SQL DIGEST', 'SIMILAR'],
+  ['PLAN DIGEST', 'PLAN'],
+]);
+
+async function runQueryWatch(session: Session, statement: QueryWatchStatement, answer: Answer): Promise<void> {
+  const { resources, env } = session.server;
+  if (statement.action === 'remove') {
+    if (!(await resources.groups.unwatch(statement.id))) throw sqlErrors.wrongResourceGroupOption('QUERY WATCH REMOVE');
+    resources.groupsChanged();
+    return session.ok(answer);
+  }
+  const options = new Map(statement.options.map(({ name, value }) => [name, value]));
+  const watched = [...options].find(([name]) => WATCHES.has(name));
+  if (watched === undefined) throw sqlErrors.wrongResourceGroupOption('QUERY WATCH ADD');
+  const [name, given] = watched;
+  const group = requireGroup(session, String(options.get('GROUP') ?? session.process.groupName));
+  const action = actionOf(options.get('ACTION') ?? group.queryLimit?.action ?? 'KILL');
+  const isDigest = name === 'EXACT' || name.endsWith('DIGEST');
+  const id = await resources.groups.watch({
+    group: groupKey(group.name),
+    startedMs: env.clock.nowMs(),
+    endsMs: undefined,
+    watch: WATCHES.get(name) ?? 'EXACT',
+    text: isDigest ? String(given) : digestOf(session, String(given)),
+    action: action.action,
+    switchTo: action.group,
+    source: 'manual',
+  });
+  resources.groupsChanged();
+  answerRows(session, WATCH_COLUMNS, [[id]], answer);
+}
+
+function digestOf({ state }: Session, text: string): string {
+  return createHash('sha256').update(digestText(text, state.sqlMode)).digest('hex');
+}

@@ -1,0 +1,51 @@
+/** Builds small result sets for statements that have no plan. */
+
+import {
+  type Batch,
+  type Datum,
+  type FieldType,
+  fieldTypes,
+  findCharset,
+  findCollation,
+} from '../../../engine/index.ts';
+import type { ResultColumn } from '../../statement/result.ts';
+import type { Answer, Session } from '../state/session.ts';
+
+export function resultColumn(name: string, type: FieldType): ResultColumn {
+  return { database: '', table: '', originalTable: '', name, originalName: '', type, flags: 0 };
+}
+
+export function textColumn(name: string, length: number): ResultColumn {
+  return resultColumn(name, fieldTypes.varchar(length));
+}
+
+/**
+ * The column for the CREATE statement of a view or a stored program. As in MySQL, it has the character set of the client
+ * that sent the statement, because mysqldump reads it unconverted and declares that character set in the dump.
+ */
+export function definitionColumn(name: string, length: number, text: string, characterSetClient: string): ResultColumn {
+  const charset = characterSetClient === 'binary' ? undefined : findCharset(characterSetClient);
+  const collation = charset?.canEncode(text) === true ? findCollation(charset.defaultCollation) : undefined;
+  return resultColumn(name, fieldTypes.varchar(length, collation));
+}
+
+export function batchOf(columns: readonly ResultColumn[], rows: readonly (readonly Datum[])[]): Batch {
+  return {
+    length: rows.length,
+    columns: columns.map(({ type }, i) => ({ kind: 'plain', type, values: rows.map((row) => row[i] ?? null) })),
+  };
+}
+
+/** Sends a complete small result set. `warnings` is the warning count that is reported with it. */
+export function answerRows(
+  session: Session,
+  columns: readonly ResultColumn[],
+  rows: readonly (readonly Datum[])[],
+  { writer, more }: Answer,
+  warnings = session.state.warningCount,
+): void {
+  writer.columns(columns, more);
+  if (rows.length > 0) void writer.rows(batchOf(columns, rows));
+  session.state.rowCount = -1;
+  writer.end(warnings, more);
+}

@@ -1,0 +1,155 @@
+/**
+ * SELECT … INTO OUTFILE and INTO DUMPFILE, which stream rows to a new file on the server. As in MySQL, a failed
+ * statement leaves its partial file behind.
+ */
+
+import type { NewFile, ValueOrPromise } from '../../../base/index.ts';
+import { type Batch, type Charset, findCharset, sqlErrors } from '../../../engine/index.ts';
+import type { IntoClause, QueryExpression } from '../../../parser/index.ts';
+import { fileFormat, hasNonAsciiSeparator } from '../../execution/files/file-format.ts';
+import type { FileOutput } from '../../execution/files/file-output.ts';
+import { valueText, type Warn } from '../../execution/files/file-values.ts';
+import { OutfileRows } from '../../execution/files/outfile-rows.ts';
+import { requireFiles, type ServerFiles } from '../../execution/files/server-files.ts';
+import type { ResultWriter } from '../../protocol/mysql/session-port.ts';
+import type { ResultColumn } from '../../statement/result.ts';
+import type { Answer, Session } from '../state/session.ts';
+
+type IntoFile = Exclude<IntoClause, { readonly kind: 'variables' }>;
+/** Formats a batch as binary strings for the file. */
+type BatchText = (batch: Batch) => Iterable<string>;
+type MakeOutput = (columns: readonly ResultColumn[]) => FileOutput;
+
+/** Throws 1083, 1115, 1290, 1086, 1, 3, and 1172 for a third row of a dump. */
+export async function selectIntoFile(
+  session: Session,
+  query: QueryExpression,
+  into: IntoFile,
+  run: (answer: Answer) => ValueOrPromise<void>,
+  answer: Answer,
+): Promise<void> {
+  // Privileges are checked first, so that an unauthorized user cannot probe for files.
+  session.access.check(session.planner.needsOf(query, session.state.database));
+  const output = into.kind === 'parquet' ? await parquetOutput(session) : asText(textOf(session, into));
+  const files = requireFiles(session.server);
+  const writer = new FileWriter(files, await files.placeFor(into.file), output);
+  try {
+    await run({ writer, more: false });
+    await writer.finish();
+  } finally {
+    await writer.close();
+  }
+  session.ok(answer, writer.rowCount);
+}
+
+function textOf(
+  session: Session,
+  into: Exclude<IntoFile, { readonly kind: 'parquet' }>,
+): (columns: readonly ResultColumn[]) => BatchText {
+  return into.kind === 'outfile' ? outfileText(session, into) : dumpText;
+}
+
+function asText(lines: (columns: readonly ResultColumn[]) => BatchText): MakeOutput {
+  return (columns) => {
+    const linesOf = lines(columns);
+    return {
+      *piecesOf(batch) {
+        for (const text of linesOf(batch)) yield Buffer.from(text, 'latin1');
+      },
+      end: () => [],
+    };
+  };
+}
+
+async function parquetOutput({ state, server }: Session): Promise<MakeOutput> {
+  const { ParquetOutput } = await import('../../execution/files/parquet/parquet-output.ts');
+  const writing = await import('hyparquet-writer');
+  const warn: Warn = ({ errno, message }) => state.warn({ level: 'Warning', errno, message });
+  return (columns) => new ParquetOutput(writing, columns, state.timeZone, `Shoal ${server.version}`, warn);
+}
+
+function outfileText(
+  { state }: Session,
+  { format: fields, charset: name }: Extract<IntoFile, { readonly kind: 'outfile' }>,
+): (columns: readonly ResultColumn[]) => BatchText {
+  const format = fileFormat(fields, state.sqlMode);
+  const charset = name === undefined ? undefined : requireCharset(name);
+  const warn: Warn = ({ errno, message }) => state.warn({ level: 'Warning', errno, message });
+  if (hasNonAsciiSeparator(format)) warn(sqlErrors.nonAsciiSeparators());
+  return (columns) => {
+    const rows = new OutfileRows(format, charset, columns, warn);
+    return (batch) => rows.linesOf(batch);
+  };
+}
+
+function requireCharset(name: string): Charset {
+  const charset = findCharset(name);
+  if (charset === undefined) throw sqlErrors.unknownCharacterSet(name);
+  return charset;
+}
+
+/** Concatenates the values, with a NUL byte for NULL. Like MySQL, it accepts up to two rows. */
+function dumpText(columns: readonly ResultColumn[]): BatchText {
+  const texts = columns.map((column) => valueText(column, undefined, () => undefined));
+  let rows = 0;
+  return function* ({ length, columns: values }) {
+    for (let row = 0; row < length; row++) {
+      if (++rows > 2) throw sqlErrors.tooManyRows();
+      for (const [i, text] of texts.entries()) {
+        const value = values[i]?.values[row] ?? null;
+        yield value === null ? '\0' : text(value, row);
+      }
+    }
+  };
+}
+
+class FileWriter implements ResultWriter {
+  rowCount = 0;
+  readonly #files: ServerFiles;
+  readonly #path: string;
+  readonly #makeOutput: MakeOutput;
+  #output: FileOutput | undefined;
+  #file: NewFile | undefined;
+
+  constructor(files: ServerFiles, path: string, makeOutput: MakeOutput) {
+    this.#files = files;
+    this.#path = path;
+    this.#makeOutput = makeOutput;
+  }
+
+  ok(): void {
+    return;
+  }
+
+  columns(columns: readonly ResultColumn[]): void {
+    this.#output = this.#makeOutput(columns);
+  }
+
+  async rows(batch: Batch): Promise<void> {
+    const file = await this.create();
+    this.rowCount += batch.length;
+    for (const piece of this.#output?.piecesOf(batch) ?? []) await file.append(piece);
+  }
+
+  end(): void {
+    return;
+  }
+
+  async finish(): Promise<void> {
+    const file = await this.create();
+    for (const piece of this.#output?.end() ?? []) await file.append(piece);
+  }
+
+  /**
+   * Creates the file only once there are rows or the result is known to be empty, because an outdated plan may cause a
+   * retry before that.
+   */
+  async create(): Promise<NewFile> {
+    this.#file ??= await this.#files.create(this.#path);
+    return this.#file;
+  }
+
+  async close(): Promise<void> {
+    await this.#file?.close();
+  }
+}

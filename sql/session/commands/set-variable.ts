@@ -1,0 +1,292 @@
+/**
+ * Assigns a system variable: scope rules, type conversion, validation of individual variables, and the side effects of
+ * the change.
+ */
+
+import { isPromise } from '../../../base/index.ts';
+import {
+  type Datum,
+  findCharset,
+  findCollation,
+  findTimeZone,
+  type SqlError,
+  sqlErrors,
+  type TypedValue,
+  textFunction,
+} from '../../../engine/index.ts';
+import type { VariableScope } from '../../../parser/index.ts';
+import { areReadEngines } from '../../planning/plan/read-engines.ts';
+import { isClientCharset } from '../../protocol/mysql/messages/client-charset.ts';
+import { reportIgnored } from '../../statement/compatibility.ts';
+import { contradictsLog } from '../replication/binlog-variables.ts';
+import type { Session } from '../state/session.ts';
+import { snapshotTimestamp } from '../state/stale-reads.ts';
+import { GC_LIFE_TIME, gcLifeTimeValue, storeGcSetting } from '../variables/gc-settings.ts';
+import { alsoSetGlobally } from '../variables/global-value.ts';
+import { ignoredSetting } from '../variables/ignored-variables.ts';
+import { findLocale } from '../variables/locales.ts';
+import { variableText } from '../variables/persisted-variables.ts';
+import { normalizeSqlMode, sqlModeFromNumber, sqlModeWarnings } from '../variables/sql-mode.ts';
+import { changedSwitches, SWITCH_LISTS } from '../variables/switches.ts';
+import { isTtlVariable, TTL_WINDOW_END, TTL_WINDOW_START, windowBoundValue } from '../variables/ttl-settings.ts';
+import { typedVariable } from '../variables/typed-variable.ts';
+import { findVariable, type VariableDefinition } from '../variables/variable-definition.ts';
+import { convertForVariable } from '../variables/variable-values.ts';
+import { checkSecuritySetting } from './security-settings.ts';
+
+/** Variables that have a session value which clients cannot set (error 1621). */
+const SESSION_READ_ONLY: ReadonlySet<string> = new Set([
+  'max_allowed_packet',
+  'max_user_connections',
+  'net_buffer_length',
+]);
+
+const ENGINES: ReadonlySet<string> = new Set(['innodb', 'shoal', 'myisam', 'memory', 'csv', 'archive', 'blackhole']);
+
+/** Throws errors 1193, 1228, 1229, 1238 and 1621, and the errors of `checked`. */
+export async function assignSystemVariable(
+  session: Session,
+  scope: VariableScope | undefined,
+  name: string,
+  value: Datum,
+): Promise<void> {
+  await expressionAssignment(session, scope, name, typedVariable(requireSettable(scope, name), value))();
+}
+
+/** Performs an assignment whose value has been computed and validated. */
+export type Assignment = () => Promise<void>;
+
+/** SET x = expression. */
+export function expressionAssignment(
+  session: Session,
+  scope: VariableScope | undefined,
+  name: string,
+  value: TypedValue,
+): Assignment {
+  const definition = requireSettable(scope, name);
+  const converted = convert(session, scope, definition, value);
+  return assignment(session, scope, definition, converted);
+}
+
+/** SET x = DEFAULT. A session variable gets the global value, and a global variable the built-in default. */
+export function defaultAssignment(session: Session, scope: VariableScope | undefined, name: string): Assignment {
+  const definition = requireSettable(scope, name);
+  const { globals } = session.server;
+  const isSession = scope === undefined || scope === 'session';
+  const value = isSession && definition.hasGlobal ? globals.get(definition) : globals.defaultOf(definition);
+  if (value === definition.default) return () => store(session, scope, definition, value);
+  return assignment(session, scope, definition, value);
+}
+
+/** Returns the assignment. A value that would have no effect is reported now, before anything is assigned. */
+function assignment(
+  session: Session,
+  scope: VariableScope | undefined,
+  definition: VariableDefinition,
+  value: Datum,
+): Assignment {
+  if (contradictsLog(session.server.binlog, definition.name, value)) {
+    reportIgnored(session.state, { what: definition.name, instead: 'the binary log always has whole rows and GTIDs' });
+    return async () => undefined;
+  }
+  reportIgnoredSetting(session, definition, value);
+  return () => store(session, scope, definition, value);
+}
+
+export function reportIgnoredSetting({ state }: Session, definition: VariableDefinition, value: Datum): void {
+  const ignored = ignoredSetting(definition, value);
+  if (ignored !== undefined) reportIgnored(state, ignored);
+}
+
+function requireSettable(scope: VariableScope | undefined, name: string): VariableDefinition {
+  const definition = findVariable(name);
+  if (definition === undefined) throw sqlErrors.unknownSystemVariable(name);
+  const isSession = scope === undefined || scope === 'session';
+  if (definition.readOnly) throw sqlErrors.incorrectGlobalLocalVariable(definition.name, 'read only');
+  if (isSession && !definition.hasSession) throw sqlErrors.globalVariable(definition.name);
+  if (!isSession && !definition.hasGlobal) throw sqlErrors.localVariable(definition.name);
+  if (isSession && SESSION_READ_ONLY.has(definition.name)) {
+    throw sqlErrors.variableIsReadonly('SESSION', definition.name, 'GLOBAL');
+  }
+  return definition;
+}
+
+function convert(
+  session: Session,
+  scope: VariableScope | undefined,
+  definition: VariableDefinition,
+  given: TypedValue,
+): Datum {
+  const { name } = definition;
+  if (SWITCH_LISTS.has(name) && typeof given.value === 'string')
+    return switched(session, scope, definition, given.value);
+  if (name === 'sql_mode') {
+    const mode = sqlModeValue(given.value);
+    for (const { errno, message } of sqlModeWarnings(mode)) session.state.warn({ level: 'Warning', errno, message });
+    return mode;
+  }
+  if (name === 'tidb_snapshot' && given.value !== null && given.type.class !== 'string')
+    return textFunction(given.type)(given.value);
+  if (name === GC_LIFE_TIME) return gcLifeTimeValue(given.value, (warning) => session.state.warn(warning));
+  if (name === TTL_WINDOW_START || name === TTL_WINDOW_END)
+    return windowBoundValue(name, given.value, session.state.timeZone.offsetSecondsAt(session.env.clock.nowMicros()));
+  if (name === 'gtid_next') return session.gtidNext.set(String(given.value ?? 'NULL'), session);
+  if (name === 'lc_time_names' || name === 'lc_messages') return localeName(given.value);
+  if (name.startsWith('collation_') || name === 'default_collation_for_utf8mb4')
+    return collationName(definition, given.value);
+  if (name.startsWith('character_set_') && name !== 'character_sets_dir') return charsetName(definition, given.value);
+  const value = convertForVariable(definition, given, (warning) => session.state.warn(warning));
+  return checked(definition, value);
+}
+
+function switched(session: Session, scope: VariableScope | undefined, definition: VariableDefinition, given: string) {
+  const values = scope === undefined || scope === 'session' ? session.state.variables : session.server.globals;
+  const list = { name: definition.name, current: String(values.get(definition)), defaults: String(definition.default) };
+  return changedSwitches(list, given);
+}
+
+function sqlModeValue(value: Datum): string {
+  if (typeof value === 'string') return normalizeSqlMode(value);
+  if (typeof value === 'number' || typeof value === 'bigint') return sqlModeFromNumber(BigInt(value));
+  throw sqlErrors.wrongValueForVariable('sql_mode', value === null ? 'NULL' : String(value));
+}
+
+function localeName(value: Datum): Datum {
+  const name = findLocale(typeof value === 'number' ? value : String(value ?? 'NULL'));
+  if (name === undefined) throw sqlErrors.unknownLocale(String(value ?? 'NULL'));
+  return name;
+}
+
+function collationName(definition: VariableDefinition, value: Datum): Datum {
+  if (value === null) throw sqlErrors.wrongValueForVariable(definition.name, 'NULL');
+  const isNumber = typeof value === 'number';
+  const collation = isNumber ? findCollation(value) : findCollation(String(value).toLowerCase());
+  if (collation === undefined) throw sqlErrors.unknownCollation(String(value));
+  return collation.name;
+}
+
+function charsetName(definition: VariableDefinition, value: Datum): Datum {
+  const { name } = definition;
+  if (value === null) {
+    if (name === 'character_set_results') return null;
+    throw sqlErrors.wrongValueForVariable(name, 'NULL');
+  }
+  const charset =
+    typeof value === 'number' ? findCharset(findCollation(value)?.charset ?? '') : findCharset(charsetAlias(value));
+  if (charset === undefined) throw sqlErrors.unknownCharacterSet(String(value));
+  if (name === 'character_set_client' && !isClientCharset(charset.name)) {
+    throw sqlErrors.wrongValueForVariable(name, charset.name);
+  }
+  return charset.name;
+}
+
+/** utf8 still means utf8mb3 to MySQL 8.0. */
+function charsetAlias(value: Datum): string {
+  const name = String(value).toLowerCase();
+  return name === 'utf8' ? 'utf8mb3' : name;
+}
+
+function checked(definition: VariableDefinition, value: Datum): Datum {
+  switch (definition.name) {
+    case 'time_zone': {
+      const name = String(value ?? 'NULL');
+      if (value === null || (name.toUpperCase() !== 'SYSTEM' && findTimeZone(name) === undefined)) {
+        throw sqlErrors.unknownTimeZone(name);
+      }
+      return name.toUpperCase() === 'SYSTEM' ? 'SYSTEM' : (findTimeZone(name)?.name ?? name);
+    }
+    case 'default_storage_engine':
+    case 'default_tmp_storage_engine':
+      if (!ENGINES.has(String(value).toLowerCase())) throw sqlErrors.unknownStorageEngine(String(value));
+      return value;
+    case 'tidb_isolation_read_engines':
+      if (!areReadEngines(value)) throw sqlErrors.wrongValueForVariable(definition.name, String(value ?? 'NULL'));
+      return value;
+    default:
+      return value;
+  }
+}
+
+async function store(
+  session: Session,
+  scope: VariableScope | undefined,
+  definition: VariableDefinition,
+  value: Datum,
+): Promise<void> {
+  if (scope === undefined || scope === 'session') {
+    await storeInSession(session, definition, value);
+    return;
+  }
+  checkLogSetting(session, definition.name, value);
+  checkSecuritySetting(session, definition.name, value);
+  if (scope === 'persist' || scope === 'persist_only' || isTtlVariable(definition.name))
+    await session.server.persisted.set(definition, value);
+  await storeGcSetting(session.server.storage, definition.name, value);
+  if (scope === 'persist_only') return;
+  const { globals, logSettings } = session.server;
+  if ((await logSettings?.set(definition.name, value)) === true) return;
+  globals.set(definition, value);
+  session.server.logs.settingsChanged(session.process.log.names);
+  if (definition.name === 'innodb_thread_concurrency') session.server.resources.limitStatements(Number(value));
+  if (definition.name === 'mandatory_roles') session.server.accounts.rightsChanged();
+  alsoSetGlobally(globals, definition.name, value);
+  // File paths are local to each server. All other global variables are propagated to every gateway.
+  if (definition.name.endsWith('_file')) return;
+  await session.server.gateways?.tellGlobal(definition.name, variableText(value));
+}
+
+/**
+ * Validates log settings. Audit settings require AUDIT_ADMIN, so that audited users cannot change them. Throws errors
+ * 1227 and 1231.
+ */
+function checkLogSetting({ access, server }: Session, name: string, value: Datum): void {
+  if (name.startsWith('audit_log_') && !access.holdsGlobally('AUDIT_ADMIN')) {
+    throw sqlErrors.specificAccessDenied('AUDIT_ADMIN');
+  }
+  const isWrong =
+    (name === 'log_output' && !/^(FILE|TABLE|NONE)(,(FILE|TABLE|NONE))*$/i.test(String(value))) ||
+    ((name === 'slow_query_log_file' || name === 'general_log_file') && !server.logs.mayWriteTo(String(value ?? '')));
+  if (isWrong) throw sqlErrors.wrongValueForVariable(name, String(value ?? 'NULL'));
+}
+
+/** Variables that cannot change inside a transaction, because a transaction is logged as a whole and in one format. */
+const WHOLE_TRANSACTION: ReadonlyMap<string, () => SqlError> = new Map([
+  ['sql_log_bin', sqlErrors.sqlLogBinInTransaction],
+  ['binlog_format', sqlErrors.binlogFormatInTransaction],
+  ['binlog_row_value_options', () => sqlErrors.notSettableInTransaction('binlog_row_value_options')],
+]);
+
+async function storeInSession(session: Session, definition: VariableDefinition, value: Datum): Promise<void> {
+  const { state } = session;
+  const { name } = definition;
+  const refusal = WHOLE_TRANSACTION.get(name);
+  if (refusal !== undefined && session.transaction.inTransaction) throw refusal();
+  if (name === 'autocommit' && value === 1 && !state.autocommit) {
+    const committed = session.transaction.commit();
+    if (isPromise(committed)) await committed;
+  }
+  if (name === 'last_insert_id' || name === 'identity') state.lastInsertId = value as number | bigint;
+  if (name === 'character_set_results') state.resultCollationId = undefined;
+  if (name === 'tidb_snapshot') {
+    if (session.transaction.inTransaction) throw sqlErrors.invalidAsOf("as of timestamp can't be set in transaction.");
+    const ts = await snapshotTimestamp(session, value);
+    state.snapshot = ts === undefined ? undefined : { origin: 'tidb_snapshot', ts };
+  }
+  state.variables.set(definition, value);
+  alsoSet(session, name, value);
+  state.refresh();
+  state.noteVariable(name);
+}
+
+/** Keeps each character set variable consistent with its collation variable. */
+function alsoSet(session: Session, name: string, value: Datum): void {
+  const { variables } = session.state;
+  for (const kind of ['connection', 'database', 'server']) {
+    if (name === `character_set_${kind}` && typeof value === 'string') {
+      variables.setByName(`collation_${kind}`, findCharset(value)?.defaultCollation ?? null);
+    }
+    if (name === `collation_${kind}` && typeof value === 'string') {
+      variables.setByName(`character_set_${kind}`, findCollation(value)?.charset ?? null);
+    }
+  }
+}

@@ -1,0 +1,153 @@
+/**
+ * SHOW statements for the binlog, its replicas, and this server's replica status. As in MySQL
+ * 8.0, the deprecated spellings return the old column names.
+ */
+
+import { type Datum, fieldTypes, sqlErrors, withNullable } from '../../../../engine/index.ts';
+import type { ShowLimit, ShowTarget } from '../../../../parser/index.ts';
+import type { BinaryLog } from '../../../statement/binary-log.ts';
+import type { ResultColumn } from '../../../statement/result.ts';
+import type { Answer, Session } from '../../state/session.ts';
+import { answerRows, batchOf, resultColumn, textColumn } from '../rows.ts';
+import { showReplicaStatus } from './show-replica-status.ts';
+
+const ROWS_PER_BATCH = 256;
+
+function text(name: string, length: number): ResultColumn {
+  return resultColumn(name, withNullable(fieldTypes.varchar(length), false));
+}
+
+function number(name: string): ResultColumn {
+  return resultColumn(name, withNullable(fieldTypes.bigint({ unsigned: true }), false));
+}
+
+function smallNumber(name: string): ResultColumn {
+  return resultColumn(name, withNullable(fieldTypes.int({ unsigned: true }), false));
+}
+
+const STATUS_COLUMNS = [
+  text('File', 512),
+  number('Position'),
+  text('Binlog_Do_DB', 255),
+  text('Binlog_Ignore_DB', 255),
+  textColumn('Executed_Gtid_Set', 65_535),
+];
+const LOG_COLUMNS = [text('Log_name', 255), number('File_size'), text('Encrypted', 3)];
+const EVENT_COLUMNS = [
+  text('Log_name', 255),
+  number('Pos'),
+  text('Event_type', 20),
+  smallNumber('Server_id'),
+  number('End_log_pos'),
+  textColumn('Info', 65_535),
+];
+
+function replicaColumns([server, source, uuid]: readonly [string, string, string]): readonly ResultColumn[] {
+  return [smallNumber(server), text('Host', 255), smallNumber('Port'), smallNumber(source), text(uuid, 36)];
+}
+
+const COLUMNS = {
+  replicas: replicaColumns(['Server_Id', 'Source_Id', 'Replica_UUID']),
+  'slave hosts': replicaColumns(['Server_id', 'Master_id', 'Slave_UUID']),
+} as const;
+
+/** Returns undefined for any other SHOW statement. */
+export function showBinaryLogs(session: Session, what: ShowTarget, answer: Answer): Promise<void> | undefined {
+  switch (what.kind) {
+    case 'master status':
+      return showStatus(session, answer);
+    case 'binary logs':
+      return showFiles(session, answer);
+    case 'binlog events':
+      return showEvents(session, what, answer);
+    case 'replicas':
+    case 'slave hosts':
+      return showReplicas(session, what.kind, answer);
+    case 'replica status':
+    case 'slave status':
+      if (what.kind === 'slave status') warnOfSpelling(session, 'SHOW SLAVE STATUS', 'SHOW REPLICA STATUS');
+      return showReplicaStatus(session, what, answer);
+    default:
+      return undefined;
+  }
+}
+
+async function showReplicas(session: Session, kind: 'replicas' | 'slave hosts', answer: Answer): Promise<void> {
+  if (kind === 'slave hosts') warnOfSpelling(session, 'SHOW SLAVE HOSTS', 'SHOW REPLICAS');
+  answerRows(session, COLUMNS[kind], await registered(session), answer);
+}
+
+function warnOfSpelling(session: Session, old: string, instead: string): void {
+  const { errno, message } = sqlErrors.warnDeprecatedSyntax(old, instead);
+  session.state.warn({ level: 'Warning', errno, message });
+}
+
+async function showStatus(session: Session, answer: Answer): Promise<void> {
+  const status = await session.server.binlog?.status(session.transaction.past?.ts);
+  const rows =
+    status === undefined || status.file === ''
+      ? []
+      : [[status.file, status.position, '', '', status.executed.toString()]];
+  answerRows(session, STATUS_COLUMNS, rows, answer);
+}
+
+async function showFiles(session: Session, answer: Answer): Promise<void> {
+  const { binlog } = session.server;
+  if (binlog === undefined || (await binlog.status()).file === '') throw sqlErrors.noBinaryLogging();
+  const files = await binlog.files();
+  const rows = files.map(({ name, bytes }) => [name, bytes, 'No']);
+  answerRows(session, LOG_COLUMNS, rows, answer);
+}
+
+/** SHOW BINLOG EVENTS. It streams the events of the named file, or of the first file. */
+async function showEvents(
+  session: Session,
+  { file, position, limit }: ShowTarget & { readonly kind: 'binlog events' | 'relaylog events' },
+  answer: Answer,
+): Promise<void> {
+  const { binlog } = session.server;
+  if (binlog === undefined || (await binlog.status()).file === '') {
+    answerRows(session, EVENT_COLUMNS, [], answer);
+    return;
+  }
+  const lines = binlog.events({
+    ...(file === undefined ? {} : { file }),
+    ...(position === undefined ? {} : { position: Number(position) }),
+  });
+  const { writer, more } = answer;
+  let hasColumns = false;
+  for await (const rows of batches(session, lines, limit)) {
+    if (!hasColumns) writer.columns(EVENT_COLUMNS, more);
+    hasColumns = true;
+    await writer.rows(batchOf(EVENT_COLUMNS, rows));
+  }
+  if (!hasColumns) writer.columns(EVENT_COLUMNS, more);
+  session.state.rowCount = -1;
+  writer.end(session.state.warningCount, more);
+}
+
+async function* batches(
+  session: Session,
+  lines: ReturnType<BinaryLog['events']>,
+  { offset, count }: ShowLimit = { offset: 0, count: Number.POSITIVE_INFINITY },
+): AsyncGenerator<Datum[][]> {
+  let rows: Datum[][] = [];
+  let seen = 0;
+  if (count === 0) return;
+  for await (const { file, position, type, serverId, end, info } of lines) {
+    if (++seen <= offset) continue;
+    rows.push([file, position, type, serverId, end, info]);
+    if (seen === offset + count) break;
+    if (rows.length < ROWS_PER_BATCH) continue;
+    session.checkKilled();
+    yield rows;
+    rows = [];
+  }
+  if (rows.length > 0) yield rows;
+}
+
+async function registered({ server }: Session): Promise<Datum[][]> {
+  const sourceId = server.globals.number('server_id');
+  const replicas = (await server.gateways?.replicas()) ?? server.replicas.registered();
+  return replicas.map(({ serverId, host, port, uuid }) => [serverId, host, port, sourceId, uuid]);
+}

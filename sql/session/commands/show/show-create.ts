@@ -1,0 +1,183 @@
+/** SHOW CREATE … and SHOW GRANTS. */
+
+import { isPromise, type ValueOrPromise } from '../../../../base/index.ts';
+import { sqlErrors } from '../../../../engine/index.ts';
+import {
+  type AccountName,
+  NONRESERVED_WORDS,
+  RESERVED_WORDS,
+  type ShowTarget,
+  type TableName,
+} from '../../../../parser/index.ts';
+import { createUserText } from '../../../schema/privilege/account-options.ts';
+import { type Account, accountName } from '../../../schema/privilege/account-store.ts';
+import { grantTexts } from '../../../schema/privilege/grants.ts';
+import { listedDynamicPrivileges } from '../../../schema/privilege/privilege-names.ts';
+import { parseRoleList, roleListText, withInherited } from '../../../schema/privilege/roles.ts';
+import type { Answer, Session } from '../../state/session.ts';
+import type { CreateText } from '../../state/statement-planner.ts';
+import { resolveAccount } from '../accounts/account-names.ts';
+import { showCreatePolicy } from '../change-policies.ts';
+import { showCreateGroup } from '../resource-groups.ts';
+import { answerRows, definitionColumn, textColumn } from '../rows.ts';
+import { showEngineStatus } from './show-engine-status.ts';
+import { showFixed } from './show-fixed.ts';
+import { showProgram } from './show-programs.ts';
+
+const MAX_TEXT = 16_777_215;
+
+/** Any other SHOW statement is passed on to `showFixed`. */
+export function showCreate(session: Session, what: ShowTarget, answer: Answer): ValueOrPromise<void> {
+  switch (what.kind) {
+    case 'create table':
+    case 'create view':
+      return createTable(session, what.table, what.kind, answer);
+    case 'create database':
+      return createDatabase(session, what.database.name, what.ifNotExists, answer);
+    case 'create resource group':
+      return showCreateGroup(session, what.name, answer);
+    case 'create placement policy':
+      return showCreatePolicy(session, what.policy.name, answer);
+    case 'create user': {
+      const account = requireAccount(session, what.account, (user, host) => {
+        throw sqlErrors.cannotUser('SHOW CREATE USER', `'${user}'@'${host}'`);
+      });
+      const title = `CREATE USER for ${account.user}@${account.host}`;
+      return answerRows(session, [textColumn(title, 1024)], [[createUserText(account)]], answer);
+    }
+    case 'grants': {
+      const account = requireAccount(session, what.account, (user, host) => {
+        throw sqlErrors.nonexistingGrant(user, host);
+      });
+      const title = `Grants for ${account.user}@${account.host}`;
+      return answerRows(
+        session,
+        [textColumn(title, 1024)],
+        grantTexts(
+          withMandatoryRoles(session, account),
+          rolesShown(session, account, what),
+          listedDynamicPrivileges(String(session.state.variables.getByName('version'))),
+        ).map((text) => [text]),
+        answer,
+      );
+    }
+    case 'create procedure':
+      return showProgram(session, 'procedure', what.name, answer);
+    case 'create function':
+      return showProgram(session, 'function', what.name, answer);
+    case 'create trigger':
+      return showProgram(session, 'trigger', what.name, answer);
+    case 'create event':
+      return showProgram(session, 'event', what.name, answer);
+    case 'engine':
+      return what.about === 'status' && what.engine.toLowerCase() === 'innodb'
+        ? showEngineStatus(session, answer)
+        : showFixed(session, what, answer);
+    default:
+      return showFixed(session, what, answer);
+  }
+}
+
+function withMandatoryRoles(session: Session, account: Account): Account {
+  const text = String(session.functions.systemVariable('global', 'mandatory_roles').value ?? '');
+  if (text === '' || account.isRole) return account;
+  const others = parseRoleList(text).filter((role) => !account.roles.some((granted) => granted.role === role));
+  return { ...account, roles: [...account.roles, ...others.map((role) => ({ role, adminOption: false }))] };
+}
+
+/**
+ * Returns the roles whose privileges SHOW GRANTS includes: those in USING, or else the active roles for the current
+ * user. Throws error 3530.
+ */
+function rolesShown(
+  session: Session,
+  account: Account,
+  { account: name, using }: ShowTarget & { readonly kind: 'grants' },
+): readonly Account[] {
+  const { accounts } = session.server;
+  const isOwn = name === undefined || name.kind === 'current-user';
+  if (using.length === 0) return isOwn ? withInherited(accounts, session.access.activeRoles()) : [];
+  const roles = using.map((role) => {
+    const { user, host } = resolveAccount(session, role);
+    return accountName(user, host);
+  });
+  const missing = roles.find((role) => !account.roles.some((granted) => granted.role === role));
+  if (missing !== undefined) {
+    throw sqlErrors.roleNotGranted(roleListText([missing]), roleListText([accountName(account.user, account.host)]));
+  }
+  return withInherited(accounts, roles);
+}
+
+function requireAccount(
+  session: Session,
+  name: AccountName | undefined,
+  missing: (user: string, host: string) => never,
+): Account {
+  const { user, host } = resolveAccount(session, name ?? { kind: 'current-user' });
+  return session.server.accounts.get(user, host) ?? missing(user, host);
+}
+
+function createTable(
+  session: Session,
+  table: TableName,
+  wanted: 'create table' | 'create view',
+  answer: Answer,
+): ValueOrPromise<void> {
+  const database = table.schema?.name ?? session.state.database;
+  if (database === null) throw sqlErrors.noDb();
+  const text = session.planner.showCreateTable(
+    database,
+    table.name.name,
+    session.state.database,
+    session.state.timeZone,
+  );
+  const send = (create: CreateText): void => {
+    if (create.kind === 'view') {
+      session.access.check([{ kind: 'table', database, table: table.name.name, privileges: ['SHOW VIEW'] }]);
+      sendView(session, table.name.name, create, answer);
+      return;
+    }
+    if (wanted === 'create view') throw sqlErrors.wrongObject(database, table.name.name, 'VIEW');
+    const columns = [textColumn('Table', 64), textColumn('Create Table', MAX_TEXT)];
+    answerRows(session, columns, [[table.name.name, asQuoted(session, create.text)]], answer);
+  };
+  return isPromise(text) ? text.then(send) : send(text);
+}
+
+const KEYWORDS: ReadonlySet<string> = new Set([...RESERVED_WORDS, ...NONRESERVED_WORDS]);
+const QUOTED = /'(?:[^'\\]|\\[\s\S]|'')*'|`((?:[^`]|``)*)`/g;
+const PLAIN = /^(?!\d+$)[\w$\u0080-\uffff]+$/;
+
+/**
+ * Requotes identifiers for the session: with double quotes under ANSI_QUOTES, and unquoted where possible if
+ * `sql_quote_show_create` is off.
+ */
+function asQuoted(session: Session, text: string): string {
+  const variable = (name: string) => String(session.functions.systemVariable('session', name).value);
+  const isAnsi = variable('sql_mode').includes('ANSI_QUOTES');
+  const mayBeBare = variable('sql_quote_show_create') === '0';
+  if (!isAnsi && !mayBeBare) return text;
+  return text.replace(QUOTED, (whole: string, quoted: string | undefined) => {
+    if (quoted === undefined) return whole;
+    const name = quoted.replaceAll('``', '`');
+    if (mayBeBare && PLAIN.test(name) && !KEYWORDS.has(name.toUpperCase())) return name;
+    return isAnsi ? `"${name.replaceAll('"', '""')}"` : whole;
+  });
+}
+
+function sendView(session: Session, name: string, create: CreateText & { kind: 'view' }, answer: Answer): void {
+  const { text, characterSetClient, collationConnection } = create;
+  const columns = [
+    textColumn('View', 64),
+    definitionColumn('Create View', MAX_TEXT, text, characterSetClient),
+    textColumn('character_set_client', 32),
+    textColumn('collation_connection', 64),
+  ];
+  answerRows(session, columns, [[name, text, characterSetClient, collationConnection]], answer);
+}
+
+function createDatabase(session: Session, name: string, ifNotExists: boolean, answer: Answer): void {
+  const text = session.planner.showCreateDatabase(name, ifNotExists);
+  const columns = [textColumn('Database', 64), textColumn('Create Database', 1024)];
+  answerRows(session, columns, [[name, text]], answer);
+}

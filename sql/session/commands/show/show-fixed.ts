@@ -1,0 +1,102 @@
+/**
+ * SHOW statements whose result comes from session state or is constant. Those for unsupported features return MySQL's
+ * columns and no rows.
+ */
+
+import { type Datum, fieldTypes, sqlErrors } from '../../../../engine/index.ts';
+import type { ShowLimit, ShowTarget } from '../../../../parser/index.ts';
+import { listedDynamicPrivileges } from '../../../schema/privilege/privilege-names.ts';
+import { PRIVILEGE_ROWS } from '../../../schema/privilege/privilege-rows.ts';
+import type { ResultColumn } from '../../../statement/result.ts';
+import type { Answer, Session } from '../../state/session.ts';
+import { answerRows, resultColumn, textColumn } from '../rows.ts';
+
+function texts(...names: readonly string[]): readonly ResultColumn[] {
+  return names.map((name) => textColumn(name, 256));
+}
+
+function numbered(columns: readonly ResultColumn[], ...names: readonly string[]): readonly ResultColumn[] {
+  return columns.map((column) =>
+    names.includes(column.name) ? resultColumn(column.name, fieldTypes.bigint()) : column,
+  );
+}
+
+const WARNING_COLUMNS = [
+  textColumn('Level', 7),
+  resultColumn('Code', fieldTypes.int({ unsigned: true })),
+  textColumn('Message', 512),
+];
+
+/** The statements whose result is always empty. */
+const EMPTY: ReadonlyMap<ShowTarget['kind'], readonly ResultColumn[]> = new Map<
+  ShowTarget['kind'],
+  readonly ResultColumn[]
+>([
+  ['open tables', numbered(texts('Database', 'Table', 'In_use', 'Name_locked'), 'In_use', 'Name_locked')],
+  [
+    'relaylog events',
+    numbered(
+      texts('Log_name', 'Pos', 'Event_type', 'Server_id', 'End_log_pos', 'Info'),
+      'Pos',
+      'Server_id',
+      'End_log_pos',
+    ),
+  ],
+  ['profiles', numbered(texts('Query_ID', 'Duration', 'Query'), 'Query_ID')],
+  ['profile', texts('Status', 'Duration')],
+  ['procedure code', numbered(texts('Pos', 'Instruction'), 'Pos')],
+  ['function code', numbered(texts('Pos', 'Instruction'), 'Pos')],
+]);
+
+function privilegeRows({ state }: Session): readonly (readonly string[])[] {
+  const dynamic = listedDynamicPrivileges(String(state.variables.getByName('version')));
+  return [...PRIVILEGE_ROWS, ...dynamic.map((name) => [name, 'Server Admin', ''])];
+}
+
+export function showFixed(session: Session, what: ShowTarget, answer: Answer): void {
+  const empty = EMPTY.get(what.kind);
+  if (empty !== undefined) {
+    answerRows(session, empty, [], answer);
+    return;
+  }
+  switch (what.kind) {
+    case 'warnings':
+      showWarnings(session, what.limit, () => true, answer);
+      return;
+    case 'errors':
+      showWarnings(session, what.limit, (level) => level === 'Error', answer);
+      return;
+    case 'warning count':
+      showCount(session, '@@session.warning_count', session.state.warningCount, answer);
+      return;
+    case 'error count':
+      showCount(session, '@@session.error_count', session.state.errorCount, answer);
+      return;
+    case 'privileges':
+      answerRows(session, texts('Privilege', 'Context', 'Comment'), privilegeRows(session), answer);
+      return;
+    case 'engine':
+      answerRows(session, texts('Type', 'Name', 'Status'), [[what.engine, '', '']], answer);
+      return;
+    default:
+      throw sqlErrors.notSupportedYet(`SHOW ${what.kind === 'other' ? what.text : what.kind.toUpperCase()}`);
+  }
+}
+
+function showWarnings(
+  session: Session,
+  limit: ShowLimit | undefined,
+  wanted: (level: string) => boolean,
+  answer: Answer,
+): void {
+  const from = limit?.offset ?? 0;
+  const rows = session.state.warnings
+    .filter(({ level }) => wanted(level))
+    .slice(from, limit === undefined ? undefined : from + limit.count)
+    .map(({ level, errno, message }): Datum[] => [level, errno, message]);
+  answerRows(session, WARNING_COLUMNS, rows, answer, 0);
+}
+
+function showCount(session: Session, title: string, count: number, answer: Answer): void {
+  answerRows(session, [resultColumn(title, fieldTypes.bigint({ unsigned: true }))], [[count]], answer, 0);
+}

@@ -1,0 +1,186 @@
+/**
+ * SHOW PLACEMENT [FOR …] and SHOW PLACEMENT LABELS, which list placement policies, the objects that use them, and their
+ * scheduling state.
+ */
+
+import { sqlErrors, storedIds, type TableInfo } from '../../../../engine/index.ts';
+import type { ShowTarget } from '../../../../parser/index.ts';
+import { type HexRange, PdError, type PlacementState } from '../../../../pd/index.ts';
+import { settingsText } from '../../../schema/catalog/placement-policy.ts';
+import { newestPolicies, type Policies } from '../../../schema/catalog/policy-store.ts';
+import { hexRangeOf, policyOf } from '../../../schema/placement/placed-table.ts';
+import { sqlErrorOfPd } from '../../cluster/pd-errors.ts';
+import type { Answer, Session } from '../../state/session.ts';
+import { requestFromPd } from '../placement.ts';
+import { answerShown } from './shown-rows.ts';
+
+type PlacementTarget =
+  | { readonly kind: 'placement' | 'placement labels' }
+  | Extract<ShowTarget, { readonly kind: 'placement of database' | 'placement of table' }>;
+
+const KINDS: ReadonlySet<ShowTarget['kind']> = new Set([
+  'placement',
+  'placement labels',
+  'placement of database',
+  'placement of table',
+]);
+
+export function isPlacement(what: ShowTarget): what is PlacementTarget {
+  return KINDS.has(what.kind);
+}
+
+/** `where` is the SQL text of the WHERE clause that filters the result. */
+export async function showPlacement(
+  session: Session,
+  what: PlacementTarget,
+  where: string,
+  answer: Answer,
+): Promise<void> {
+  if (what.kind === 'placement labels') {
+    return answerShown(session, ['Key', 'Values'], await labelRows(session), where, answer);
+  }
+  const places = new Places(session, await newestPolicies(session.server.storage));
+  const rows = what.kind === 'placement' ? [...(await clusterRows(session)), ...places.policies()] : [];
+  rows.push(...(await places.rows(what)));
+  return answerShown(session, ['Target', 'Placement', 'Scheduling_State'], rows, where, answer);
+}
+
+/** Returns the row for the cluster's default rule, which applies to data without a policy. */
+async function clusterRows(session: Session): Promise<(readonly string[])[]> {
+  const settings = await session.server.cluster?.ask({ kind: 'settings' }).catch((error: unknown) => {
+    // An in-memory database has no PD.
+    if (error instanceof PdError && error.kind === 'invalid-value') return undefined;
+    throw sqlErrorOfPd(error);
+  });
+  if (settings === undefined) return [];
+  const faulty = await requestFromPd(session, { kind: 'regions', limit: 1, fault: 'miss-peer' });
+  return [['CLUSTER', `VOTERS=${settings['max-replicas']}`, faulty.length === 0 ? 'SCHEDULED' : 'INPROGRESS']];
+}
+
+/** Returns each store label with a JSON array of its values. */
+async function labelRows({ server }: Session): Promise<readonly (readonly string[])[]> {
+  const values = new Map<string, Set<string>>();
+  for (const { store } of (await server.cluster?.stores()) ?? []) {
+    for (const { key, value } of store.labels) values.set(key, (values.get(key) ?? new Set()).add(value));
+  }
+  const listed = [...values].map(([key, found]) => [
+    key,
+    `[${[...found]
+      .sort()
+      .map((one) => JSON.stringify(one))
+      .join(', ')}]`,
+  ]);
+  return listed.sort(([a = ''], [b = '']) => (a < b ? -1 : 1));
+}
+
+interface Place {
+  readonly target: string;
+  readonly policy: string;
+  readonly ranges: readonly HexRange[];
+}
+
+const STATES: Readonly<Record<PlacementState, string>> = {
+  scheduled: 'SCHEDULED',
+  'in-progress': 'INPROGRESS',
+  pending: 'PENDING',
+};
+
+class Places {
+  readonly #session: Session;
+  readonly #policies: Policies;
+
+  constructor(session: Session, policies: Policies) {
+    this.#session = session;
+    this.#policies = policies;
+  }
+
+  policies(): readonly (readonly string[])[] {
+    return [...this.#policies.values()].map(({ name, settings }) => [`POLICY ${name}`, settingsText(settings), 'NULL']);
+  }
+
+  async rows(what: PlacementTarget): Promise<readonly (readonly string[])[]> {
+    const places = this.#places(what);
+    const states = await this.#states(places.map(({ ranges }) => ranges));
+    return places.map(({ target, policy }, at) => {
+      const settings = this.#policies.get(policy.toLowerCase())?.settings ?? {};
+      return [target, settingsText(settings), states[at] ?? 'PENDING'];
+    });
+  }
+
+  #places(what: PlacementTarget): readonly Place[] {
+    const { access, state, planner } = this.#session;
+    const databases = [...planner.schema().databases].sort(([a], [b]) => (a < b ? -1 : 1));
+    switch (what.kind) {
+      case 'placement of database': {
+        const name = what.database.name;
+        const found = databases.filter(([database]) => database === name && access.seesDatabase(name));
+        if (found.length === 0) throw sqlErrors.badDb(name);
+        return found.flatMap(([database, { info, tables }]) =>
+          this.#ofDatabase(database, info.placement?.name, tables),
+        );
+      }
+      case 'placement of table': {
+        const database = what.table.schema?.name ?? state.database;
+        if (database === null) throw sqlErrors.noDb();
+        const table = planner.schema().database(database)?.tables.get(what.table.name.name);
+        if (table === undefined) throw sqlErrors.noSuchTable(database, what.table.name.name);
+        return this.#ofTable(database, table, what.partition?.name);
+      }
+      default:
+        return [
+          ...databases
+            .filter(([name]) => access.seesDatabase(name))
+            .flatMap(([name, { info, tables }]) => this.#ofDatabase(name, info.placement?.name, tables)),
+          ...databases.flatMap(([name, { tables }]) =>
+            [...tables.values()]
+              .filter((table) => access.seesTable(name, table.name))
+              .sort((a, b) => (a.name < b.name ? -1 : 1))
+              .flatMap((table) => this.#ofTable(name, table, undefined)),
+          ),
+        ];
+    }
+  }
+
+  #ofDatabase(name: string, policy: string | undefined, tables: ReadonlyMap<string, TableInfo>): readonly Place[] {
+    if (policy === undefined) return [];
+    const ranges = [...tables.values()].filter(({ view }) => view === undefined).flatMap(rangesOf);
+    return [{ target: `DATABASE ${name}`, policy, ranges }];
+  }
+
+  /** Returns the table and its partitions, or only the named partition. Throws error 1735. */
+  #ofTable(database: string, table: TableInfo, partition: string | undefined): readonly Place[] {
+    const own = policyOf(table);
+    const target = `TABLE ${database}.${table.name}`;
+    const { partitioning } = table;
+    const isWanted = ({ name }: { readonly name: string }): boolean =>
+      partition === undefined || name.toLowerCase() === partition.toLowerCase();
+    const parts = partitioning?.partitions.filter(isWanted) ?? [];
+    if (partition !== undefined && parts.length === 0) throw sqlErrors.unknownPartition(partition, table.name);
+    const places = parts.flatMap((part): readonly Place[] => {
+      const policy = policyOf(part) ?? own;
+      if (policy === undefined || partitioning === undefined) return [];
+      const only = { ...table, partitioning: { ...partitioning, partitions: [part] } };
+      return [{ target: `${target} PARTITION ${part.name}`, policy, ranges: rangesOf(only) }];
+    });
+    if (partition !== undefined || own === undefined) return places;
+    return [{ target, policy: own, ranges: rangesOf(table) }, ...places];
+  }
+
+  /** Returns the least advanced scheduling state for each list of ranges. */
+  async #states(places: readonly (readonly HexRange[])[]): Promise<readonly string[]> {
+    if (places.length === 0) return [];
+    // With a single store, nothing is scheduled.
+    if (this.#session.planner.catalog.placement?.isEffective !== true) return places.map(() => 'PENDING');
+    const states = await requestFromPd(this.#session, { kind: 'placement-states', ranges: places.flat() });
+    let at = 0;
+    return places.map((ranges) => {
+      const own = new Set(states.slice(at, (at += ranges.length)));
+      const worst = (['pending', 'in-progress', 'scheduled'] as const).find((state) => own.has(state)) ?? 'scheduled';
+      return STATES[worst];
+    });
+  }
+}
+
+function rangesOf(table: TableInfo): readonly HexRange[] {
+  return storedIds(table).map(hexRangeOf);
+}

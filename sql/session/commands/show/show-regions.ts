@@ -1,0 +1,108 @@
+/** SHOW TABLE t [INDEX i] REGIONS, with TiDB's result columns. */
+
+import type { KeyRange } from '../../../../base/index.ts';
+import {
+  type Datum,
+  fieldTypes,
+  type IndexInfo,
+  indexRanges,
+  sqlErrors,
+  type TableInfo,
+  tableRanges,
+} from '../../../../engine/index.ts';
+import type { ShowTarget, TableName } from '../../../../parser/index.ts';
+import type { ClusterView, RegionStatus } from '../../../../tikv-lite/index.ts';
+import { sqlErrorOfPd } from '../../cluster/pd-errors.ts';
+import { shownFigures } from '../../cluster/region-figures.ts';
+import { regionKeyText } from '../../cluster/region-keys.ts';
+import type { Answer, Session } from '../../state/session.ts';
+import { answerRows, resultColumn, textColumn } from '../rows.ts';
+
+const number = (name: string) => resultColumn(name, fieldTypes.bigint());
+const KEY_LENGTH = 64;
+const PEERS_LENGTH = 100;
+
+const COLUMNS = [
+  number('REGION_ID'),
+  textColumn('START_KEY', KEY_LENGTH),
+  textColumn('END_KEY', KEY_LENGTH),
+  number('LEADER_ID'),
+  number('LEADER_STORE_ID'),
+  textColumn('PEERS', PEERS_LENGTH),
+  resultColumn('SCATTERING', fieldTypes.tinyint()),
+  number('WRITTEN_BYTES'),
+  number('READ_BYTES'),
+  number('APPROXIMATE_SIZE(MB)'),
+  number('APPROXIMATE_KEYS'),
+  textColumn('SCHEDULING_CONSTRAINTS', PEERS_LENGTH),
+  textColumn('SCHEDULING_STATE', PEERS_LENGTH),
+];
+
+/** Throws 1046, 1049, 1146. */
+export function tableOf(session: Session, { schema, name }: TableName): TableInfo {
+  const database = schema?.name ?? session.state.database;
+  if (database === null) throw sqlErrors.noDb();
+  return session.planner.storedTable(database, name.name);
+}
+
+/** Throws 1176. */
+export function indexOf(table: TableInfo, name: string): IndexInfo {
+  const index = table.indexes.find((one) => one.name.toLowerCase() === name.toLowerCase() && one.state === 'public');
+  if (index === undefined) throw sqlErrors.keyDoesNotExist(name, table.name);
+  return index;
+}
+
+/** Throws error 1235 if the storage has no regions, 9001 if PD is unreachable, and 1105 if PD refuses. */
+export async function askCluster<T>(session: Session, ask: (cluster: ClusterView) => Promise<T>): Promise<T> {
+  const { cluster } = session.server;
+  if (cluster === undefined) throw sqlErrors.notSupportedYet('regions on this storage');
+  try {
+    return await ask(cluster);
+  } catch (error) {
+    throw sqlErrorOfPd(error);
+  }
+}
+
+export async function showTableRegions(
+  session: Session,
+  what: ShowTarget & { readonly kind: 'table regions' },
+  where: string,
+  answer: Answer,
+): Promise<void> {
+  if (what.partitions.length > 0) throw sqlErrors.notSupportedYet('PARTITION');
+  const table = tableOf(session, what.table);
+  const ranges: readonly KeyRange[] =
+    what.index === undefined ? tableRanges(table) : indexRanges(table, indexOf(table, what.index.name).id);
+  const found = await askCluster(session, (cluster) => Promise.all(ranges.map((range) => cluster.regions(range))));
+  // Adjacent partitions may share a region.
+  const regions = [...new Map(found.flat().map((region) => [region.region.regionId, region])).values()];
+  const rows = regions.map(rowOf);
+  if (where === '') {
+    answerRows(session, COLUMNS, rows, answer);
+    return;
+  }
+  const names = COLUMNS.map(({ name }) => `\`${name}\``).join(', ');
+  const literal = (value: Datum): string => (typeof value === 'string' ? `'${value}'` : String(value));
+  const values = rows.map((row) => `ROW(${row.map(literal).join(', ')})`).join(', ');
+  await session.statements.runText(`SELECT * FROM (VALUES ${values}) AS shown (${names})${where}`, answer);
+}
+
+function rowOf(status: RegionStatus): readonly Datum[] {
+  const { region, leader, keys, statistics } = status;
+  const figures = shownFigures(status);
+  return [
+    region.regionId,
+    regionKeyText(keys.start),
+    regionKeyText(keys.end),
+    leader?.peerId ?? 0,
+    leader?.storeId ?? 0,
+    region.peers.map(({ peerId }) => peerId).join(', '),
+    statistics.isScheduling ? 1 : 0,
+    figures.writtenBytes,
+    figures.readBytes,
+    figures.sizeMb,
+    figures.keys,
+    '',
+    '',
+  ];
+}

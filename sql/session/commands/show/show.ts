@@ -1,0 +1,223 @@
+/**
+ * SHOW and DESCRIBE. As in MySQL 8, most are rewritten to a SELECT on information_schema with MySQL's column names.
+ * LIKE filters the first column, and WHERE is applied as written.
+ */
+
+import { chain, type ValueOrPromise } from '../../../../base/index.ts';
+import { sqlErrors } from '../../../../engine/index.ts';
+import {
+  type DescribeTable,
+  quoteIdentifier,
+  type ShowFilter,
+  type ShowStatement,
+  type ShowTarget,
+  type TableName,
+} from '../../../../parser/index.ts';
+import type { Answer, Session } from '../../state/session.ts';
+import { showBackups } from '../backup.ts';
+import { showBindings } from '../bindings.ts';
+import { quoteText } from '../quoted.ts';
+import { showBinaryLogs } from './show-binary-logs.ts';
+import { showCreate } from './show-create.ts';
+import { isPlacement, showPlacement } from './show-placement.ts';
+import { SHOW_QUERIES } from './show-queries.ts';
+import { showTableRegions } from './show-regions.ts';
+
+/** Returns the WHERE clause for the statement's filter. LIKE applies to `firstColumn`. */
+function condition(session: Session, filter: ShowFilter | undefined, firstColumn: string, source: Buffer): string {
+  if (filter === undefined) return '';
+  if (filter.kind === 'like')
+    return ` WHERE ${quoteIdentifier(firstColumn)} LIKE ${quoteText(session, filter.pattern)}`;
+  return ` WHERE ${source.toString('utf8', filter.condition.start, filter.condition.end)}`;
+}
+
+export function runShow(
+  session: Session,
+  statement: ShowStatement,
+  answer: Answer,
+  source: Buffer,
+): ValueOrPromise<void> {
+  if (statement.what.kind === 'table regions') {
+    const where = condition(session, statement.filter, 'REGION_ID', source);
+    return showTableRegions(session, statement.what, where, answer);
+  }
+  if (isPlacement(statement.what)) {
+    const first = statement.what.kind === 'placement labels' ? 'Key' : 'Target';
+    return showPlacement(session, statement.what, condition(session, statement.filter, first, source), answer);
+  }
+  if (statement.what.kind === 'bindings') {
+    const where = condition(session, statement.filter, 'Original_sql', source);
+    return showBindings(session, statement.what.scope, where, answer);
+  }
+  const { kind } = statement.what;
+  if (kind === 'backups' || kind === 'restores' || kind === 'backup logs status') {
+    return showBackups(session, kind, condition(session, statement.filter, 'Destination', source), answer);
+  }
+  const query = queryOf(session, statement.what, statement.filter);
+  if (query === undefined) {
+    const shown = showBinaryLogs(session, statement.what, answer);
+    return shown === undefined ? showCreate(session, statement.what, answer) : shown;
+  }
+  const where = condition(session, statement.filter, query.firstColumn, source);
+  const text = where === '' ? query.text : `SELECT * FROM (${query.text}) AS shown${where}`;
+  const { what } = statement;
+  return what.kind === 'columns' || what.kind === 'index'
+    ? describe(session, what.table, text, answer)
+    : chain(readsLog(session, statement, source), () => session.statements.runCachedText(text, answer));
+}
+
+/**
+ * Waits for the binlog to catch up, but only if the SHOW VARIABLES statement appears to ask for the executed or purged
+ * GTIDs.
+ */
+function readsLog(
+  { server, state }: Session,
+  { what, start, end }: ShowStatement,
+  source: Buffer,
+): ValueOrPromise<void> {
+  if (what.kind !== 'variables' || server.binlog === undefined) return undefined;
+  if (!/gtid(?!_(?:mode|next|owned))|executed|purged/i.test(source.toString('latin1', start, end))) return undefined;
+  const read = (): void => {
+    state.hasReadLog = true;
+  };
+  // If the binlog is unavailable, the other variables can still be shown.
+  return server.binlog.status().then(read, read);
+}
+
+/**
+ * Runs a query about one table. A temporary table is not in information_schema, so the query then runs on the session's
+ * temporary catalog.
+ */
+function describe(session: Session, { schema, name }: TableName, text: string, answer: Answer): ValueOrPromise<void> {
+  const { temporary } = session.plans;
+  const isTemporary = temporary?.has(schema?.name ?? session.state.database ?? '', name.name) === true;
+  return isTemporary
+    ? session.statements.describing(temporary.catalog.snapshot(), () => session.statements.runCachedText(text, answer))
+    : session.statements.runCachedText(text, answer);
+}
+
+interface ShowQuery {
+  readonly text: string;
+  /** The name of the first column, which LIKE filters. */
+  readonly firstColumn: string;
+}
+
+function queryOf(session: Session, what: ShowTarget, filter: ShowFilter | undefined): ShowQuery | undefined {
+  switch (what.kind) {
+    case 'databases': {
+      const title = titled('Database', filter);
+      return {
+        firstColumn: title,
+        text: `SELECT SCHEMA_NAME AS ${quoteIdentifier(title)} FROM information_schema.SCHEMATA`,
+      };
+    }
+    case 'tables':
+      return tablesQuery(session, what, filter);
+    case 'columns':
+      return columnsQuery(session, what.table, what.full);
+    case 'index':
+      return inTable(session, what.table, 'index', 'Table');
+    case 'table status':
+    case 'triggers':
+    case 'events':
+      return inDatabase(session, what.database?.name, what.kind);
+    case 'variables':
+    case 'status': {
+      const scope = what.scope === 'global' ? 'global' : 'session';
+      return {
+        firstColumn: 'Variable_name',
+        text: `SELECT VARIABLE_NAME AS Variable_name, VARIABLE_VALUE AS Value FROM performance_schema.${scope}_${what.kind}`,
+      };
+    }
+    case 'processlist':
+      return processListQuery(what.full);
+    case 'character set':
+    case 'collation':
+    case 'engines':
+    case 'plugins':
+    case 'config':
+    case 'procedure status':
+    case 'function status':
+      return SHOW_QUERIES[what.kind];
+    default:
+      return undefined;
+  }
+}
+
+/** As in MySQL, a LIKE pattern becomes part of the column name. */
+function titled(title: string, filter: ShowFilter | undefined): string {
+  return filter?.kind === 'like' ? `${title} (${filter.pattern})` : title;
+}
+
+function requireDatabase(session: Session, given: string | undefined): string {
+  const name = given ?? session.state.database;
+  if (name === null) throw sqlErrors.noDb();
+  if (!session.planner.hasDatabase(name)) throw sqlErrors.badDb(name);
+  return name;
+}
+
+function tablesQuery(
+  session: Session,
+  what: ShowTarget & { readonly kind: 'tables' },
+  filter: ShowFilter | undefined,
+): ShowQuery {
+  const database = requireDatabase(session, what.database?.name);
+  const title = titled(`Tables_in_${database}`, filter);
+  const type = what.full ? ', TABLE_TYPE AS Table_type' : '';
+  return {
+    firstColumn: title,
+    text:
+      `SELECT TABLE_NAME AS ${quoteIdentifier(title)}${type} FROM information_schema.TABLES ` +
+      `WHERE TABLE_SCHEMA = ${quoteText(session, database)}`,
+  };
+}
+
+function inDatabase(
+  session: Session,
+  given: string | undefined,
+  kind: 'table status' | 'triggers' | 'events',
+): ShowQuery {
+  const database = requireDatabase(session, given);
+  const { text, firstColumn, schemaColumn } = SHOW_QUERIES[kind];
+  return { firstColumn, text: `${text} WHERE ${schemaColumn} = ${quoteText(session, database)}` };
+}
+
+/** Throws 1146 for a table that does not exist. */
+function inTable(session: Session, table: TableName, kind: 'index', firstColumn: string): ShowQuery {
+  const database = requireDatabase(session, table.schema?.name);
+  session.planner.fieldList(database, table.name.name);
+  const where = `TABLE_SCHEMA = ${quoteText(session, database)} AND TABLE_NAME = ${quoteText(session, table.name.name)}`;
+  return { firstColumn, text: `${SHOW_QUERIES[kind].text} WHERE ${where}` };
+}
+
+function columnsQuery(session: Session, table: TableName, full: boolean): ShowQuery {
+  const database = requireDatabase(session, table.schema?.name);
+  session.planner.fieldList(database, table.name.name);
+  const collation = full ? 'COLLATION_NAME AS `Collation`, ' : '';
+  const rest = full ? ', PRIVILEGES AS `Privileges`, COLUMN_COMMENT AS `Comment`' : '';
+  return {
+    firstColumn: 'Field',
+    text:
+      `SELECT COLUMN_NAME AS \`Field\`, COLUMN_TYPE AS \`Type\`, ${collation}IS_NULLABLE AS \`Null\`, ` +
+      `COLUMN_KEY AS \`Key\`, COLUMN_DEFAULT AS \`Default\`, EXTRA AS \`Extra\`${rest} ` +
+      `FROM information_schema.COLUMNS WHERE TABLE_SCHEMA = ${quoteText(session, database)} ` +
+      `AND TABLE_NAME = ${quoteText(session, table.name.name)}`,
+  };
+}
+
+function processListQuery(full: boolean): ShowQuery {
+  const info = full ? 'INFO' : 'LEFT(INFO, 100)';
+  return {
+    firstColumn: 'Id',
+    text:
+      'SELECT ID AS `Id`, USER AS `User`, HOST AS `Host`, DB AS `db`, COMMAND AS `Command`, TIME AS `Time`, ' +
+      `STATE AS \`State\`, ${info} AS \`Info\` FROM information_schema.PROCESSLIST`,
+  };
+}
+
+export function runDescribe(session: Session, statement: DescribeTable, answer: Answer): ValueOrPromise<void> {
+  const { text } = columnsQuery(session, statement.table, false);
+  const { column } = statement;
+  const like = column === undefined ? '' : ` AND COLUMN_NAME LIKE ${quoteText(session, column)}`;
+  return describe(session, statement.table, `${text}${like}`, answer);
+}

@@ -1,0 +1,167 @@
+/**
+ * Statements that read whole tables: CHECK TABLE and CHECKSUM TABLE, and TiDB's ADMIN CHECK TABLE and ADMIN CHECKSUM
+ * TABLE.
+ */
+
+import { type Key, keyToBytes, Task } from '../../../base/index.ts';
+import {
+  type Datum,
+  fieldTypes,
+  SqlError,
+  sqlErrors,
+  type TableInfo,
+  tableRanges,
+  UTC,
+} from '../../../engine/index.ts';
+import type { TableName } from '../../../parser/index.ts';
+import { crc64, type Reader } from '../../../tikv-lite/index.ts';
+import {
+  type CheckHost,
+  checkIndexes,
+  eachPair,
+  eachRow,
+  type IndexCheck,
+  type TableCheck,
+} from '../../schema/table/check-indexes.ts';
+import { RecordChecksum } from '../../schema/table/record-checksum.ts';
+import type { Answer, Session } from '../state/session.ts';
+import { qualifiedName } from './maintenance-rows.ts';
+import { answerRows, resultColumn, textColumn } from './rows.ts';
+
+/** TIMESTAMP values are read as they are stored. */
+
+/** The errors for a missing database, a missing table and a view. */
+const TABLE_ERRORS: ReadonlySet<number> = new Set([1049, 1146, 1347]);
+
+/** Throws 1049, 1146, 1347. */
+function storedTable({ planner, state }: Session, { schema, name }: TableName): TableInfo {
+  return planner.storedTable(schema?.name ?? state.database ?? '', name.name);
+}
+
+function hostOf(session: Session, reader: Reader): CheckHost {
+  return { reader, zone: UTC, yieldPoint: new Task(session.env, session).yieldPoint() };
+}
+
+/** Runs `work` on a snapshot of committed data, which is protected from garbage collection until it finishes. */
+async function atOneTime<T>(session: Session, work: (host: CheckHost) => Promise<T>): Promise<T> {
+  const { storage } = session.server;
+  const snapshot = storage.snapshot(session.transaction.past?.ts ?? (await storage.currentTs()));
+  const release = snapshot.hold();
+  try {
+    return await work(hostOf(session, snapshot));
+  } finally {
+    release();
+  }
+}
+
+/* ------------------------------------------------------------------ CHECK TABLE */
+
+type Message = readonly [type: string, text: string];
+
+/** Checks one table and returns its result messages. Errors that abort the statement are thrown. */
+export async function checkTable(session: Session, name: TableName): Promise<readonly Message[]> {
+  const table = storedTable(session, name);
+  let check: TableCheck;
+  try {
+    check = await atOneTime(session, (host) => checkIndexes(host, table));
+  } catch (error) {
+    if (error instanceof SqlError || !(error instanceof RangeError || error instanceof TypeError)) throw error;
+    return [
+      ['Error', `A row cannot be read: ${error.message}`],
+      ['error', 'Corrupt'],
+    ];
+  }
+  const faulty = check.indexes.filter(({ faults }) => faults.length > 0);
+  if (faulty.length === 0) return [['status', 'OK']];
+  return [...faulty.map((index): Message => ['Warning', faultText(check, index)]), ['error', 'Corrupt']];
+}
+
+/** Describes an inconsistent index. A wrong entry count uses InnoDB's wording. */
+function faultText({ rows }: TableCheck, { index, entries, faults }: IndexCheck): string {
+  if (entries !== rows) return `Index '${index}' contains ${entries} entries, should be ${rows}.`;
+  const shown = faults.map(({ kind, handle }) => `${kind === 'missing' ? 'none' : 'a wrong one'} for row ${handle}`);
+  return `Index '${index}' has wrong entries: ${shown.join(', ')}.`;
+}
+
+/** ADMIN CHECK TABLE. It returns no rows on success, and throws error 8223 for the first inconsistency. */
+export async function adminCheck(session: Session, names: readonly TableName[], answer: Answer): Promise<void> {
+  const tables = names.map((name) => storedTable(session, name));
+  for (const table of tables) {
+    const { indexes } = await atOneTime(session, (host) => checkIndexes(host, table));
+    for (const { index, faults } of indexes) {
+      const [fault] = faults;
+      if (fault !== undefined) throw sqlErrors.dataInconsistent(table.name, index, fault);
+    }
+  }
+  session.ok(answer);
+}
+
+/* ------------------------------------------------------------------ checksums */
+
+const CHECKSUM_COLUMNS = [textColumn('Table', 128), resultColumn('Checksum', fieldTypes.bigint())];
+
+/**
+ * CHECKSUM TABLE. It computes the same values as MySQL, on the current transaction's view. A missing table gives NULL
+ * and a warning.
+ */
+export async function checksumTables(
+  session: Session,
+  names: readonly TableName[],
+  options: readonly string[],
+  answer: Answer,
+): Promise<void> {
+  const rows: Datum[][] = [];
+  for (const name of names) rows.push([qualifiedName(session, name), await checksumOf(session, name, options)]);
+  answerRows(session, CHECKSUM_COLUMNS, rows, answer);
+}
+
+/** QUICK asks for a stored checksum. As in InnoDB, there is none, so the result is NULL. */
+async function checksumOf(session: Session, name: TableName, options: readonly string[]): Promise<number | null> {
+  let table: TableInfo;
+  try {
+    table = storedTable(session, name);
+  } catch (error) {
+    if (!(error instanceof SqlError) || !TABLE_ERRORS.has(error.errno)) throw error;
+    session.state.warn({ level: 'Error', errno: error.errno, message: error.message });
+    return null;
+  }
+  if (options.includes('quick')) return null;
+  const { transaction } = session;
+  transaction.startStatement({ readTables: [table.id] });
+  const checksum = new RecordChecksum(table);
+  try {
+    await eachRow(hostOf(session, await transaction.consistentReader()), table, (_handle, row) => checksum.add(row));
+  } finally {
+    await transaction.finishStatement();
+  }
+  return checksum.value;
+}
+
+const ADMIN_CHECKSUM_COLUMNS = [
+  textColumn('Db_name', 64),
+  textColumn('Table_name', 64),
+  resultColumn('Checksum_crc64_xor', fieldTypes.bigint({ unsigned: true })),
+  resultColumn('Total_kvs', fieldTypes.bigint({ unsigned: true })),
+  resultColumn('Total_bytes', fieldTypes.bigint({ unsigned: true })),
+];
+
+/** ADMIN CHECKSUM TABLE, which checksums the stored keys and values of rows and indexes. */
+export async function adminChecksum(session: Session, names: readonly TableName[], answer: Answer): Promise<void> {
+  const rows: Datum[][] = [];
+  for (const name of names) {
+    const table = storedTable(session, name);
+    let checksum = 0n;
+    let pairs = 0;
+    let bytes = 0;
+    const add = (key: Key, value: Uint8Array): void => {
+      checksum ^= crc64(keyToBytes(key), value);
+      pairs++;
+      bytes += key.length + value.length;
+    };
+    await atOneTime(session, async (host) => {
+      for (const range of tableRanges(table)) await eachPair(host, range, add);
+    });
+    rows.push([name.schema?.name ?? session.state.database, table.name, checksum, pairs, bytes]);
+  }
+  answerRows(session, ADMIN_CHECKSUM_COLUMNS, rows, answer);
+}

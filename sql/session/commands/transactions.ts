@@ -1,0 +1,180 @@
+/** Transaction control statements: BEGIN, COMMIT, ROLLBACK, savepoints and SET TRANSACTION. */
+
+import { chain, isPromise, type ValueOrPromise } from '../../../base/index.ts';
+import { sqlErrors } from '../../../engine/index.ts';
+import {
+  type EndTransaction,
+  type Expression,
+  quoteIdentifier,
+  type SavepointStatement,
+  type SetTransaction,
+  type StartTransaction,
+} from '../../../parser/index.ts';
+import { TransactionError } from '../../../tikv-lite/index.ts';
+import type { Answer, Session } from '../state/session.ts';
+import { timestampOf } from '../state/stale-reads.ts';
+import type { IsolationLevel, TransactionCharacteristics } from '../state/transaction-control.ts';
+import { transactionFailure } from '../state/transaction-errors.ts';
+import { readOnlyServerError } from '../variables/read-only.ts';
+import { requireVariable } from '../variables/variable-definition.ts';
+import type { Commands } from './command.ts';
+import { assignSystemVariable, reportIgnoredSetting } from './set-variable.ts';
+
+export const TRANSACTION_COMMANDS = {
+  'start-transaction': startTransaction,
+  commit: endTransaction,
+  rollback: endTransaction,
+  savepoint: runSavepoint,
+  'rollback-to-savepoint': runSavepoint,
+  'release-savepoint': runSavepoint,
+  'set-transaction': setTransaction,
+} satisfies Commands;
+
+/** MySQL's storage engine error code for an unsupported operation. */
+const HA_ERR_UNSUPPORTED = 138;
+
+function startTransaction(
+  session: Session,
+  statement: StartTransaction,
+  answer: Answer,
+  source: Buffer,
+): ValueOrPromise<void> {
+  if (statement.asOf !== undefined) return startInPast(session, statement.asOf, source, answer);
+  return chain(commitAndUnlock(session), () => {
+    const started = session.transaction.start({
+      readOnly: statement.access === undefined ? undefined : statement.access === 'read only',
+      snapshot: statement.consistentSnapshot,
+    });
+    return chain(started, () => {
+      if (statement.consistentSnapshot) warnOfIgnoredSnapshot(session);
+      session.ok(answer);
+    });
+  });
+}
+
+function warnOfIgnoredSnapshot(session: Session): void {
+  if (session.transaction.characteristics().isolation === 'REPEATABLE-READ') return;
+  session.state.warn({
+    level: 'Warning',
+    errno: HA_ERR_UNSUPPORTED,
+    message:
+      'InnoDB: WITH CONSISTENT SNAPSHOT was ignored because this phrase can only be used with REPEATABLE READ isolation level.',
+  });
+}
+
+/** START TRANSACTION READ ONLY AS OF TIMESTAMP, in which all reads are stale reads at that time. */
+async function startInPast(session: Session, time: Expression, source: Buffer, answer: Answer): Promise<void> {
+  const ts = await timestampOf(session, time, source);
+  await commitAndUnlock(session);
+  await session.transaction.start({ readOnly: true, snapshot: false, past: { origin: 'transaction', ts } });
+  session.ok(answer);
+}
+
+/** Starting a transaction releases the locks of LOCK TABLES. */
+function commitAndUnlock(session: Session): ValueOrPromise<void> {
+  return chain(commit(session), () => (session.locks.hasTables ? session.locks.unlockTables() : undefined));
+}
+
+/** Commits the open transaction, and converts a failure to MySQL's error. */
+function commit(session: Session): ValueOrPromise<void> {
+  const rethrow = (error: unknown): never => {
+    throw error instanceof TransactionError ? transactionFailure(error, true, session.planner.schema()).error : error;
+  };
+  try {
+    const done = session.transaction.commit();
+    return isPromise(done) ? done.catch(rethrow) : done;
+  } catch (error) {
+    return rethrow(error);
+  }
+}
+
+/** Commits, or rolls back if the transaction has writes and the server has since become read-only. */
+function commitIfAllowed(session: Session): ValueOrPromise<void> {
+  const error = session.transaction.isDirty ? readOnlyServerError(session.server.globals, session.access) : undefined;
+  if (error === undefined) return commit(session);
+  return chain(session.transaction.rollback(), () => {
+    throw error;
+  });
+}
+
+function endTransaction(session: Session, statement: EndTransaction, answer: Answer): ValueOrPromise<void> {
+  const { transaction } = session;
+  const completion = session.state.variables.getByName('completion_type');
+  const isChained = statement.chain ?? completion === 'CHAIN';
+  const release = statement.release ?? completion === 'RELEASE';
+  const previous = isChained ? transaction.characteristics() : undefined;
+  if (statement.kind !== 'commit') warnOfIncompleteRollback(session);
+  const done = statement.kind === 'commit' ? commitIfAllowed(session) : transaction.rollback();
+  transaction.forgetNext();
+  const finish = (): void => afterEnd(session, previous, release && !isChained, answer);
+  return isPromise(done) ? done.then(finish) : finish();
+}
+
+function warnOfIncompleteRollback({ transaction, state }: Session): void {
+  for (const { errno, message } of transaction.rollbackWarnings()) state.warn({ level: 'Warning', errno, message });
+}
+
+function afterEnd(
+  session: Session,
+  previous: TransactionCharacteristics | undefined,
+  release: boolean,
+  answer: Answer,
+): void {
+  if (previous !== undefined) session.transaction.startLike(previous);
+  session.ok(answer);
+  if (release) session.control.disconnect();
+}
+
+function runSavepoint(session: Session, statement: SavepointStatement, answer: Answer): ValueOrPromise<void> {
+  const { transaction } = session;
+  const { name } = statement.name;
+  if (statement.kind === 'savepoint') {
+    const { changeNotes, database } = session.state;
+    if (changeNotes !== undefined && changeNotes.transaction?.isHidden !== true)
+      transaction.noteStatement({
+        kind: 'query',
+        text: `SAVEPOINT ${quoteIdentifier(name)}`,
+        database: database ?? undefined,
+        variables: changeNotes.session?.noted(false)?.settings,
+      });
+    transaction.savepoint(name);
+  }
+  if (statement.kind === 'release-savepoint') transaction.releaseSavepoint(name);
+  if (statement.kind !== 'rollback-to-savepoint') return session.ok(answer);
+  return chain(transaction.rollbackToSavepoint(name), () => {
+    warnOfIncompleteRollback(session);
+    session.ok(answer);
+  });
+}
+
+/** Without a scope, SET TRANSACTION applies to the next transaction only. With one, it sets the system variables. */
+async function setTransaction(
+  session: Session,
+  statement: SetTransaction,
+  answer: Answer,
+  source: Buffer,
+): Promise<void> {
+  if (statement.asOf !== undefined && statement.scope !== undefined)
+    throw sqlErrors.invalidAsOf('it applies only to the next transaction; set tidb_snapshot for the whole session');
+  const ts = statement.asOf === undefined ? undefined : await timestampOf(session, statement.asOf, source);
+  const isolation = statement.isolation?.replace(' ', '-').toUpperCase() as IsolationLevel | undefined;
+  const readOnly = statement.access === undefined ? undefined : statement.access === 'read only';
+  if (statement.scope === undefined) {
+    if (isolation !== undefined) reportIgnoredSetting(session, requireVariable('transaction_isolation'), isolation);
+    const characteristics = {
+      ...(isolation === undefined ? {} : { isolation }),
+      ...(readOnly === undefined ? {} : { readOnly }),
+      ...(ts === undefined ? {} : { past: { origin: 'transaction', ts } as const }),
+    };
+    session.transaction.setNext(characteristics);
+    session.ok(answer);
+    return;
+  }
+  if (isolation !== undefined) {
+    await assignSystemVariable(session, statement.scope, 'transaction_isolation', isolation);
+  }
+  if (readOnly !== undefined) {
+    await assignSystemVariable(session, statement.scope, 'transaction_read_only', readOnly ? 1 : 0);
+  }
+  session.ok(answer);
+}

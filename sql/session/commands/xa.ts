@@ -1,0 +1,241 @@
+/**
+ * XA statements. Before XA PREPARE, an XA transaction belongs to its session and ends with it. After that, it belongs
+ * to the cluster (`session/xa-transactions.ts`). It stays attached to the session if that has temporary tables or
+ * xa_detach_on_prepare is off.
+ */
+
+import { type Datum, fieldTypes, sqlErrors } from '../../../engine/index.ts';
+import type { XaStatement } from '../../../parser/index.ts';
+import type { Transaction } from '../../../tikv-lite/index.ts';
+import { EXACT_FORMAT, type XaNote } from '../../schema/catalog/binlog-records.ts';
+import { commitMetadata } from '../../schema/catalog/metadata-transaction.ts';
+import { isSameXid, type Xid } from '../../schema/catalog/xa-records.ts';
+import type { Answer, Session } from '../state/session.ts';
+import { limitsForLog, logRolledBackXa, logsRolledBackXa } from '../state/xa-rollback.ts';
+import type { Branch, XaDecision } from '../state/xa-transactions.ts';
+import { answerRows, resultColumn, textColumn } from './rows.ts';
+
+/** Returns whether the statement commits or rolls back a prepared XA transaction. */
+export function endsPrepared(session: Session, { action, xid }: XaStatement): boolean {
+  if (xid === undefined || (action !== 'commit' && action !== 'rollback')) return false;
+  return session.xa.isPrepared || session.xa.branch === undefined;
+}
+
+const RECOVER_COLUMNS = [
+  resultColumn('formatID', fieldTypes.bigint()),
+  resultColumn('gtrid_length', fieldTypes.bigint()),
+  resultColumn('bqual_length', fieldTypes.bigint()),
+];
+/** The length of two XID parts in hexadecimal, with `0x`. */
+const DATA_LENGTH = 258;
+
+export async function runXa(session: Session, statement: XaStatement, answer: Answer): Promise<void> {
+  const { xid, action, option } = statement;
+  if (action === 'recover') {
+    recover(session, await session.server.branches.recover(), option === 'convert xid', answer);
+    return;
+  }
+  if (xid === undefined) throw sqlErrors.xaerInval();
+  const branch = session.xa.branch;
+  if (action === 'start') await start(session, xid, option, branch);
+  else if (action === 'end') end(session, xid, option, branch);
+  else if (action === 'prepare') await prepare(session, xid, branch);
+  else await finish(session, statement, xid, branch);
+  session.ok(answer);
+}
+
+async function start(
+  session: Session,
+  xid: Xid,
+  option: XaStatement['option'],
+  branch: Branch | undefined,
+): Promise<void> {
+  if (option === 'resume' && branch?.phase === 'idle') {
+    if (!isSameXid(branch.xid, xid)) throw sqlErrors.xaerNota();
+    branch.phase = 'active';
+    return;
+  }
+  if (option !== undefined) throw sqlErrors.xaerInval();
+  if (branch !== undefined) throw session.xa.wrongState();
+  if (session.transaction.inTransaction || session.locks.hasTables) throw sqlErrors.xaerOutside();
+  const opened = session.server.branches.open(xid);
+  session.xa.branch = opened;
+  try {
+    await session.server.branches.reserve(opened);
+  } catch (error) {
+    await session.xa.leave();
+    throw error;
+  }
+  await session.transaction.start({ snapshot: false });
+}
+
+function end(session: Session, xid: Xid, option: XaStatement['option'], branch: Branch | undefined): void {
+  if (option !== undefined) throw sqlErrors.xaerInval();
+  if (branch?.phase !== 'active') throw session.xa.wrongState();
+  if (!isSameXid(branch.xid, xid)) throw sqlErrors.xaerNota();
+  const { isRolledBack } = session.xa;
+  branch.phase = isRolledBack ? 'rollback only' : 'idle';
+  if (isRolledBack) throw sqlErrors.xaRbdeadlock();
+}
+
+async function prepare(session: Session, xid: Xid, branch: Branch | undefined): Promise<void> {
+  const { server, transaction, xa } = session;
+  if (branch?.phase !== 'idle') throw xa.wrongState();
+  if (!isSameXid(branch.xid, xid)) throw sqlErrors.xaerNota();
+  await server.branches.checkLimit();
+  const isDurable = await server.branches.canBeDurable();
+  await transaction.asCommit(async () => {
+    // The session may have been closed during a wait.
+    if (xa.branch !== branch) throw sqlErrors.queryInterrupted();
+    if (xa.isRolledBack) {
+      branch.phase = 'rollback only';
+      throw sqlErrors.xaRbdeadlock();
+    }
+    branch.transaction = transaction.handOver();
+    if (isDurable) await prepareDurably(session, branch);
+    else prepareInMemory(session, branch);
+  });
+  const isKept = session.plans.temporary !== undefined || session.state.number('xa_detach_on_prepare') === 0;
+  if (isKept) transaction.takeOver(undefined);
+  else xa.detach();
+}
+
+async function prepareDurably({ server, planner, xa }: Session, branch: Branch): Promise<void> {
+  const { transaction } = branch;
+  branch.phase = 'preparing';
+  try {
+    await server.branches.prepare(branch, transaction ? planner.locks.metadataLocks.heldBy(transaction) : []);
+  } catch (error) {
+    xa.detach();
+    throw error;
+  } finally {
+    // From here on, the transaction's record makes DDL wait.
+    if (transaction !== undefined) planner.transactionEnded(transaction);
+  }
+}
+
+function prepareInMemory({ state }: Session, branch: Branch): void {
+  branch.phase = 'prepared';
+  branch.isVolatile = true;
+  const message =
+    'The XA transaction is prepared only in the memory of this gateway, because a store or gateway runs an earlier version';
+  state.warn({ level: 'Warning', errno: sqlErrors.unknownError().errno, message });
+}
+
+/** XA COMMIT and XA ROLLBACK. */
+async function finish(
+  session: Session,
+  { action, option }: XaStatement,
+  xid: Xid,
+  own: Branch | undefined,
+): Promise<void> {
+  const { server, transaction, xa } = session;
+  const isCommit = action === 'commit';
+  if (own === undefined ? transaction.inTransaction : !mayEnd(own, isCommit, option) || !isSameXid(own.xid, xid))
+    throw xa.wrongState();
+  const branch = own ?? server.branches.volatile(xid);
+  if (branch === undefined || branch.preparedTs !== undefined) return finishDurable(session, xid, isCommit, own);
+  const { isRolledBack } = xa;
+  const wasPrepared = branch.phase === 'prepared';
+  xa.branch = undefined;
+  // No other session may take it from here on.
+  branch.isAttached = true;
+  try {
+    if (wasPrepared) {
+      await transaction.rollback();
+      transaction.takeOver(branch.transaction);
+    }
+    if (!isCommit || isRolledBack) await rollback(session, xid, wasPrepared);
+    else await commit(session, xid, !wasPrepared);
+  } finally {
+    await server.branches.forget(branch);
+  }
+  if (isCommit && isRolledBack) throw sqlErrors.xaRbdeadlock();
+}
+
+/** Returns whether a session may commit or roll back its own XA transaction in its current state. */
+function mayEnd({ phase }: Branch, isCommit: boolean, option: XaStatement['option']): boolean {
+  if (phase === 'prepared') return option !== 'one phase';
+  return phase === 'rollback only' || (phase === 'idle' && (!isCommit || option === 'one phase'));
+}
+
+async function finishDurable(session: Session, xid: Xid, isCommit: boolean, own: Branch | undefined): Promise<void> {
+  const { server, transaction, xa } = session;
+  let isLogged = false;
+  const rolledBack = isCommit ? undefined : noteOfRollback(session, xid);
+  const log = async (told: Transaction, prepared: Transaction): Promise<void> => {
+    if (rolledBack !== undefined) isLogged = await logRolledBackXa(told, prepared, rolledBack);
+  };
+  const decision: XaDecision = isCommit
+    ? { state: 'committing', note: noteOf(session, xid, { isOnePhase: false }) }
+    : { state: 'rolling back', log, limits: limitsForLog(server) };
+  await transaction.asCommit(async () => {
+    try {
+      const { hasWrites = false } = await server.branches.decide(xid, decision, own);
+      if (isCommit ? hasWrites : isLogged) transaction.commits++;
+    } finally {
+      // After a failure, any session can try again.
+      xa.detach();
+      await transaction.rollback();
+    }
+  });
+}
+
+/** Commits a transaction that has no locks in the store yet. */
+async function commit(session: Session, xid: Xid, isOnePhase: boolean): Promise<void> {
+  const note = noteOf(session, xid, { isOnePhase });
+  if (note !== undefined) session.transaction.noteBranch(note);
+  await session.transaction.commit();
+}
+
+/**
+ * Rolls back a transaction that has no locks in the store yet. If it was prepared, the binlog records it with its rows,
+ * as MySQL's does, although they are never committed.
+ */
+async function rollback(session: Session, xid: Xid, wasPrepared: boolean): Promise<void> {
+  const { transaction, server } = session;
+  const note = wasPrepared ? noteOfRollback(session, xid) : undefined;
+  if (note === undefined) return transaction.rollback();
+  const branch = transaction.handOver();
+  try {
+    const log = (told: Transaction) => branch && logRolledBackXa(told, branch, note);
+    if ((await commitMetadata(server.storage, log, limitsForLog(server))).commitTs !== undefined) transaction.commits++;
+  } finally {
+    transaction.takeOver(branch);
+    await transaction.rollback();
+  }
+}
+
+function noteOfRollback(session: Session, xid: Xid): XaNote | undefined {
+  return logsRolledBackXa(session.server) ? noteOf(session, xid, { isOnePhase: false, isRolledBack: true }) : undefined;
+}
+
+/** Returns whether the binlog format logs XA transactions and CREATE TABLE … SELECT exactly as MySQL does. */
+export function hasExactLog({ server }: Session): boolean {
+  return (server.logSettings?.kinds.eventFormat ?? 1) >= EXACT_FORMAT;
+}
+
+/** Returns the binlog metadata record for the XA transaction, or undefined if it is not logged. */
+function noteOf(session: Session, xid: Xid, how: Pick<XaNote, 'isOnePhase' | 'isRolledBack'>): XaNote | undefined {
+  const { changeNotes } = session.state;
+  if (changeNotes === undefined || changeNotes.transaction?.isHidden === true) return undefined;
+  const endedAs = how.isOnePhase || !hasExactLog(session) ? undefined : session.gtidNext.owned;
+  const settings = {
+    ...changeNotes.session?.noted(false)?.settings,
+    foreign_key_checks: session.state.number('foreign_key_checks'),
+    unique_checks: session.state.number('unique_checks'),
+  };
+  return { kind: 'xa', ...xid, ...how, endedAs, settings, recordsCascades: true };
+}
+
+function recover(session: Session, xids: readonly Xid[], isHex: boolean, answer: Answer): void {
+  // Transaction managers use arbitrary bytes, which a text column would convert.
+  const isBinary = !isHex && xids.some(({ gtrid, bqual }) => /[\x80-\xff]/.test(gtrid + bqual));
+  const rows = xids.map(({ formatId, gtrid, bqual }): Datum[] => {
+    const bytes = Buffer.from(gtrid + bqual, 'latin1');
+    const data = isBinary ? bytes : isHex ? `0x${bytes.toString('hex').toUpperCase()}` : gtrid + bqual;
+    return [formatId, gtrid.length, bqual.length, data];
+  });
+  const column = isBinary ? resultColumn('data', fieldTypes.varbinary(DATA_LENGTH)) : textColumn('data', DATA_LENGTH);
+  answerRows(session, [...RECOVER_COLUMNS, column], rows, answer);
+}

@@ -1,0 +1,98 @@
+/**
+ * Handles the replication commands COM_REGISTER_SLAVE, COM_BINLOG_DUMP and COM_BINLOG_DUMP_GTID. As in MySQL, a replica
+ * passes further options in user variables, such as @source_heartbeat_period.
+ */
+
+import { reportIfBug } from '../../../base/index.ts';
+import { type Datum, SqlError, sqlErrors } from '../../../engine/index.ts';
+import type { DumpCommand, ReplicaRegistration } from '../../protocol/mysql/session-port.ts';
+import type { BinaryLog, DumpClient, DumpRequest, LogPosition } from '../../statement/binary-log.ts';
+import type { Need } from '../../statement/required-privileges.ts';
+import { LogReader } from '../replication/binlog-reader.ts';
+import type { Session } from '../state/session.ts';
+import { snapshotTimestamp } from '../state/stale-reads.ts';
+import { statementFilterOf } from './replica-selection.ts';
+
+const TO_REGISTER: readonly Need[] = [{ kind: 'everywhere', privileges: ['REPLICATION SLAVE'] }];
+const TO_READ: readonly Need[] = [{ kind: 'global', anyOf: ['REPLICATION SLAVE'] }];
+
+const NANOSECONDS_PER_MS = 1e6;
+
+/** Reads a user variable that has both a new and an old name. Clients may set either or both. */
+function given(session: Session, suffix: string, prefixes: readonly string[] = ['source', 'master']): Datum {
+  const values = prefixes.map((prefix) => session.state.userVariable(`${prefix}_${suffix}`).value);
+  return values.find((value) => value !== null) ?? null;
+}
+
+function text(value: Datum): string {
+  return value instanceof Uint8Array ? Buffer.from(value).toString() : String(value ?? '');
+}
+
+function uuidOf(session: Session): string {
+  return text(given(session, 'uuid', ['replica', 'slave'])).toLowerCase();
+}
+
+function checksumOf(session: Session): DumpRequest['checksum'] {
+  const value = given(session, 'binlog_checksum');
+  if (value === null) return undefined;
+  return text(value).toUpperCase() === 'CRC32' ? 'CRC32' : 'NONE';
+}
+
+function heartbeatMs(session: Session): number {
+  const nanoseconds = Number(text(given(session, 'heartbeat_period')));
+  return nanoseconds > 0 ? Math.max(1, Math.round(nanoseconds / NANOSECONDS_PER_MS)) : 0;
+}
+
+/**
+ * Resolves the start position. A file name of `@` plus a time or TSO means the position after all commits up to then,
+ * and `@` alone means the end of the binlog. Throws error 1236 for an invalid time or one before the oldest file.
+ */
+async function placeOf(session: Session, binlog: BinaryLog, { file, position }: DumpCommand): Promise<LogPosition> {
+  if (!file.startsWith('@')) return { file, position };
+  try {
+    const place = await binlog.status(await snapshotTimestamp(session, file.slice(1)));
+    const { written } = binlog;
+    const isEnd = place.file === written.file && place.position === written.position;
+    if (isEnd || place.purged.isEmpty || !place.purged.contains(place.executed)) {
+      return { file: place.file, position: place.position };
+    }
+  } catch (error) {
+    throw error instanceof SqlError ? sqlErrors.sourceFatalErrorReadingBinlog(error.message) : error;
+  }
+  throw sqlErrors.sourceFatalErrorReadingBinlog(`The binary log does not reach back to ${file.slice(1)}`);
+}
+
+export function registerReplica(session: Session, replica: ReplicaRegistration): void {
+  session.access.check(TO_REGISTER);
+  session.server.replicas.register(session.process.connectionId, { ...replica, uuid: uuidOf(session) });
+}
+
+export async function dumpLog(session: Session, command: DumpCommand, open: () => DumpClient): Promise<void> {
+  session.access.check(TO_READ);
+  const { binlog, replicas, gateways, globals, logSettings } = session.server;
+  const client = open();
+  if (binlog === undefined) throw sqlErrors.sourceFatalErrorReadingBinlog('Binary log is not open');
+  const { serverId, gtids, waits } = command;
+  const identity = { uuid: uuidOf(session), serverId };
+  // Another gateway may have set the replica's selection a moment ago.
+  await logSettings?.refresh();
+  const request = {
+    ...(await placeOf(session, binlog, command)),
+    ...{ gtids, waits },
+    checksum: checksumOf(session),
+    isMariaDb: session.state.userVariable('mariadb_slave_capability').value !== null,
+    heartbeatMs: heartbeatMs(session),
+    filterStatement: statementFilterOf(globals, identity),
+  };
+  const reader = new LogReader(client, request);
+  session.process.reader = reader;
+  replicas.startReading(session.process.connectionId, { ...identity, reader });
+  // Errors are ignored, because an unreachable gateway cannot keep a dump connection alive.
+  gateways?.tellOfReader(identity).catch(reportIfBug);
+  try {
+    await reader.read(binlog);
+  } finally {
+    session.process.reader = undefined;
+    replicas.leave(session.process.connectionId);
+  }
+}

@@ -1,0 +1,199 @@
+/**
+ * Implements the commands of the wire protocol (COM_QUERY, COM_STMT_EXECUTE, ...) on a session. Each call stays
+ * synchronous as long as the parser, the planner and the store do.
+ */
+
+import { isPromise, type ValueOrPromise } from '../../../base/index.ts';
+import type { Charset } from '../../../engine/index.ts';
+import { type Datum, type FieldType, type SpillableRowBuffer, SqlError } from '../../../engine/index.ts';
+import type { ResultCharset } from '../../protocol/mysql/messages/result-charset.ts';
+import type {
+  BoundParameter,
+  DumpCommand,
+  PreparedStatementInfo,
+  PrepareOptions,
+  ReplicaRegistration,
+  ResultWriter,
+  SessionStateChange,
+  SqlSession,
+} from '../../protocol/mysql/session-port.ts';
+import { Status } from '../../protocol/mysql/wire/constants.ts';
+import { describePrivilege } from '../../schema/privilege/show-privileges.ts';
+import type { DumpClient } from '../../statement/binary-log.ts';
+import type { ResultColumn } from '../../statement/result.ts';
+import { SessionPrograms } from '../commands/programs/session-programs.ts';
+import type { ProcessCommand } from '../monitoring/process-list.ts';
+import { summaryOf } from '../plan-cache/prepared-statements.ts';
+import { toUtf8 } from '../state/client-text.ts';
+import type { ServerContext } from '../state/server-context.ts';
+import { Session } from '../state/session.ts';
+import { recordFailure } from '../state/transaction-errors.ts';
+import { dumpLog, registerReplica } from './binlog-dump.ts';
+import { StatementDispatcher } from './statement-dispatcher.ts';
+
+export class ClientSession implements SqlSession {
+  readonly connectionId: number;
+  readonly session: Session;
+  readonly #dispatcher: StatementDispatcher;
+
+  constructor(server: ServerContext, connection: Pick<Session, 'identity' | 'control' | 'login'>) {
+    this.connectionId = connection.identity.connectionId;
+    this.session = new Session(server, connection, (session) => ({
+      statements: new StatementDispatcher(session),
+      programs: new SessionPrograms(session),
+    }));
+    this.#dispatcher = this.session.statements as StatementDispatcher;
+  }
+
+  statusFlags(): number {
+    const { planRunner, process, state, transaction } = this.session;
+    let flags = state.autocommit ? Status.AUTOCOMMIT : 0;
+    if (transaction.inTransaction) {
+      flags |= Status.IN_TRANS;
+      if (transaction.isReadOnly) flags |= Status.IN_TRANS_READONLY;
+    }
+    if (state.sqlMode.noBackslashEscapes) flags |= Status.NO_BACKSLASH_ESCAPES;
+    if (state.answersParameters) flags |= Status.PS_OUT_PARAMS;
+    if (planRunner.readsWholeTable && process.command() !== 'Sleep') flags |= Status.NO_INDEX_USED;
+    return flags;
+  }
+
+  query(sql: Buffer, writer: ResultWriter): ValueOrPromise<void> {
+    const { process, server } = this.session;
+    const text = this.#toUtf8(sql);
+    return this.#command('Query', text, () => {
+      server.runningStatementMemory.admit(text.length);
+      return process.run(text, () => this.#dispatcher.runQuery(text, writer));
+    });
+  }
+
+  prepare(sql: Buffer, options?: PrepareOptions): ValueOrPromise<PreparedStatementInfo> {
+    const text = this.#toUtf8(sql);
+    return this.#command('Prepare', text, () => this.#dispatcher.prepare(Buffer.from(text), options));
+  }
+
+  execute(id: number, parameters: readonly BoundParameter[], writer: ResultWriter): ValueOrPromise<void> {
+    const { process, server, state } = this.session;
+    const prepared = this.session.prepared.get(id);
+    const run = (): ValueOrPromise<void> => {
+      server.runningStatementMemory.admitValues(parameters);
+      return server.runningStatementMemory.hold(prepared.memoryBytes, () =>
+        this.#dispatcher.runPrepared(prepared, parameters, { writer, more: false }),
+      );
+    };
+    process.summary = summaryOf(prepared, server.summaries, state);
+    return this.#command('Execute', prepared.source, () => process.run(prepared.source, run));
+  }
+
+  closeStatement(id: number): void {
+    this.session.prepared.delete(id);
+  }
+
+  useDatabase(name: string): void {
+    this.session.useDatabase(name);
+  }
+
+  reset(): Promise<void> {
+    return this.session.reset();
+  }
+
+  setMultiStatements(enabled: boolean): void {
+    this.#dispatcher.acceptsMultipleStatements = enabled;
+  }
+
+  fieldList(table: string): readonly ResultColumn[] {
+    const { access, login, planner, state } = this.session;
+    login.limits?.checkPassword();
+    const columns = planner.fieldList(state.database, table);
+    if (state.database !== null) access.check([describePrivilege(state.database, table)]);
+    return columns;
+  }
+
+  protocolVariable(name: string): Datum {
+    return this.session.state.variables.getByName(name);
+  }
+
+  clientCharset(): Charset {
+    return this.session.state.charsets.declared;
+  }
+
+  resultCharset(): ResultCharset | undefined {
+    return this.session.state.resultCharset;
+  }
+
+  holdRows(types: readonly FieldType[]): SpillableRowBuffer {
+    return this.session.holdRows(types);
+  }
+
+  takeStateChanges(): readonly SessionStateChange[] | undefined {
+    return this.session.state.takeChanges();
+  }
+
+  registerReplica(replica: ReplicaRegistration): void {
+    this.session.login.limits?.checkPassword();
+    registerReplica(this.session, replica);
+  }
+
+  async dumpLog(command: DumpCommand, open: () => DumpClient): Promise<void> {
+    this.session.login.limits?.checkPassword();
+    const name = command.gtids === undefined ? 'Binlog Dump' : 'Binlog Dump GTID';
+    return this.#command(name, undefined, () => dumpLog(this.session, command, open));
+  }
+
+  interrupt(): void {
+    this.session.process.interrupt();
+  }
+
+  clientLeft(): void {
+    this.session.process.clientLeft();
+  }
+
+  get outlivesClient(): boolean {
+    return this.session.process.outlivesClient;
+  }
+
+  kill(target: 'connection' | 'query'): void {
+    this.session.process.kill(target);
+  }
+
+  close(): ValueOrPromise<void> {
+    return this.session.close();
+  }
+
+  /** The parser and all later stages read UTF-8. */
+  #toUtf8(sql: Buffer): Buffer {
+    const { charsets, sqlMode } = this.session.state;
+    return charsets.client === undefined ? sql : toUtf8(sql, charsets.client, sqlMode);
+  }
+
+  /** Runs one command of the protocol. A failure becomes a SqlError and is added to the diagnostics area. */
+  #command<T>(command: ProcessCommand, text: Buffer | undefined, run: () => ValueOrPromise<T>): ValueOrPromise<T> {
+    const { process } = this.session;
+    process.begin(command, text);
+    this.#dispatcher.unbound = [];
+    this.#dispatcher.begin();
+    let done: ValueOrPromise<T>;
+    try {
+      done = run();
+    } catch (error) {
+      return this.#failed(error);
+    }
+    if (!isPromise(done)) {
+      process.end();
+      return done;
+    }
+    return done.then(
+      (value) => {
+        process.end();
+        return value;
+      },
+      (error: unknown) => this.#failed(error),
+    );
+  }
+
+  #failed(error: unknown): never {
+    const sqlError = recordFailure(this.session.state, error, this.session.planner.schema());
+    this.session.process.end(sqlError instanceof SqlError ? sqlError : undefined);
+    throw sqlError;
+  }
+}

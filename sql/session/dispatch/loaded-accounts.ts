@@ -1,0 +1,50 @@
+/** Finds the account of a client among the accounts as they were last loaded, without reading the store. */
+
+import type { AccountSource } from '../../protocol/mysql/session-port.ts';
+import { AccountAccess } from '../../schema/privilege/account-access.ts';
+import { type Account, type AccountCredentials, credentialsOf } from '../../schema/privilege/account-store.ts';
+import type { RoleSettings } from '../../schema/privilege/roles.ts';
+import { isExpired } from '../state/account-limits.ts';
+import type { ServerContext } from '../state/server-context.ts';
+
+/** Only local clients may use an account without a password. */
+const LOOPBACK: ReadonlySet<string> = new Set(['localhost', '127.0.0.1', '::1']);
+
+export class LoadedAccounts implements AccountSource {
+  readonly #server: ServerContext;
+  readonly #roleSettings: RoleSettings;
+
+  constructor(server: ServerContext, roleSettings: RoleSettings) {
+    this.#server = server;
+    this.#roleSettings = roleSettings;
+  }
+
+  get requiresSecureTransport(): boolean {
+    return this.#server.globals.number('require_secure_transport') === 1;
+  }
+
+  match(user: string, host: string): Account | undefined {
+    const account = this.#server.accounts.matchLoaded(user, host);
+    return account?.authentication === '' && !LOOPBACK.has(host) ? undefined : account;
+  }
+
+  /** Whether a client of this name and address would hold the privilege on *.* after logging in. No password is checked. */
+  holdsGlobally(user: string, host: string, privilege: string): boolean {
+    const account = this.match(user, host);
+    return (
+      account !== undefined &&
+      new AccountAccess(this.#server.accounts, account, host, this.#roleSettings).holdsGlobally(privilege)
+    );
+  }
+
+  findAccount(user: string, host: string): AccountCredentials | undefined {
+    const account = this.match(user, host);
+    if (account === undefined) return undefined;
+    const { globals, usage } = this.#server;
+    return {
+      ...credentialsOf(account),
+      isExpired: globals.number('disconnect_on_expired_password') === 1 && isExpired(this.#server, account),
+      tried: (isRight) => usage.tried(account, isRight),
+    };
+  }
+}

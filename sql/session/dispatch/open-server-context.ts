@@ -1,0 +1,261 @@
+/** Builds the `ServerContext`: the state that all sessions of a server share. */
+
+import {
+  type Env,
+  type Logger,
+  type MemoryBudget,
+  memoryShares,
+  type OutsideFiles,
+  TemporaryFiles,
+} from '../../../base/index.ts';
+import { type Datum, findTimeZone, UTC } from '../../../engine/index.ts';
+import { Normalizer } from '../../../parser/index.ts';
+import type { ClusterView, Storage } from '../../../tikv-lite/index.ts';
+import { ServerFiles } from '../../execution/files/server-files.ts';
+import type { SchemaSync } from '../../schema/catalog/schema-sync.ts';
+import { AccountStore } from '../../schema/privilege/account-store.ts';
+import { AccountUsage } from '../../schema/privilege/account-usage.ts';
+import type { Backups } from '../../statement/backups.ts';
+import type { BinaryLog } from '../../statement/binary-log.ts';
+import type { EventDecoder } from '../../statement/event-decoder.ts';
+import { MemoryAccount } from '../../statement/memory-account.ts';
+import { ClockHistory } from '../cluster/clock-history.ts';
+import { ClusterLocks } from '../cluster/cluster-locks.ts';
+import type { ClusterMembers } from '../cluster/cluster-members.ts';
+import { GatewayGroup } from '../cluster/gateway-group.ts';
+import { UserLocks } from '../cluster/user-locks.ts';
+import { AccountActivities } from '../monitoring/account-activity.ts';
+import { DEADLOCK_LOCK_BYTES, DeadlockLog } from '../monitoring/locks/deadlock-log.ts';
+import { defaultLogFiles, ServerLogs } from '../monitoring/logs/server-logs.ts';
+import { ProcessList } from '../monitoring/process-list.ts';
+import { ServerStatus } from '../monitoring/server-status.ts';
+import { StatementSummaries } from '../monitoring/statement-summaries.ts';
+import { BindingStore } from '../plan-bindings/binding-store.ts';
+import { PlanCache } from '../plan-cache/plan-cache.ts';
+import { PreparedTextCache } from '../plan-cache/prepared-texts.ts';
+import { RunningStatementMemory } from '../plan-cache/running-statement-memory.ts';
+import { computedLogVariables, fixedLogVariables, LogSettings } from '../replication/binlog-variables.ts';
+import { ReplicaList } from '../replication/replica-list.ts';
+import { serverUuid } from '../replication/server-uuid.ts';
+import { GroupStore } from '../resource-groups/group-store.ts';
+import { ResourceControl } from '../resource-groups/resource-control.ts';
+import type { ColumnarStatus } from '../state/columnar-status.ts';
+import { MAX_TRANSACTION_BYTES } from '../state/limits.ts';
+import type { PlanOffload } from '../state/plan-offload.ts';
+import type { ServerContext } from '../state/server-context.ts';
+import type { StatementPlanner } from '../state/statement-planner.ts';
+import { XaTransactions } from '../state/xa-transactions.ts';
+import { announcedVersion, type MysqlVersion, serverVersion } from '../variables/announced-version.ts';
+import { alsoSetGlobally } from '../variables/global-value.ts';
+import { PersistedVariables, variableOfText } from '../variables/persisted-variables.ts';
+import { findVariable } from '../variables/variable-definition.ts';
+import { GlobalVariables } from '../variables/variable-store.ts';
+
+export interface SessionLayerOptions {
+  readonly env: Env;
+  readonly storage: Storage;
+  /** Receives the warnings of background work. */
+  readonly logger?: Logger | undefined;
+  /** The clock of storage timestamps, if a test gives the SQL layer a different clock. */
+  readonly storageClock?: Env['clock'] | undefined;
+  /** Other gateways share the storage, so schema changes must be coordinated with them. The default is false. */
+  readonly isShared?: boolean | undefined;
+  /** The host under which the cluster lists this gateway. The default is `bind_address`. */
+  readonly advertisedHost?: string | undefined;
+  /** Shoal's own version, with which the version string ends. */
+  readonly version: string;
+  /** Changes the MySQL version that the database announces. */
+  readonly mysqlVersion?: MysqlVersion | undefined;
+  /** The IANA name of the SYSTEM time zone. */
+  readonly systemTimeZone: string;
+  /** Server-specific variable values, such as port, server_uuid, hostname, datadir, server_id and max_connections. */
+  readonly variables: Readonly<Record<string, Datum>>;
+  /** Serves SHOW TABLE REGIONS, SPLIT TABLE and the system tables about regions. */
+  readonly cluster?: ClusterView | undefined;
+  /** Serves information_schema.cluster_info and related tables. */
+  readonly members?: ClusterMembers | undefined;
+  /** Serves SHOW BINARY LOGS and COM_BINLOG_DUMP. If absent, log_bin is OFF. */
+  readonly binlog?: BinaryLog | undefined;
+  /** Serves BACKUP, RESTORE and SHOW BACKUPS. If absent, those statements fail. */
+  readonly backups?: Backups | undefined;
+  /** Creates a session's decoder for BINLOG statements. If absent, those statements fail. */
+  readonly openDecoder?: (() => EventDecoder) | undefined;
+  /** If absent, there are no columnar replicas. */
+  readonly columnarStatus?: ColumnarStatus | undefined;
+  /**
+   * Spill files for statements that run out of memory. They default to the system's temporary directory, and are closed
+   * with the layer.
+   */
+  readonly temporaryFiles?: TemporaryFiles | undefined;
+  /**
+   * Access to the server files that statements name, as restricted by secure_file_priv. If absent, there is no access.
+   */
+  readonly outsideFiles?: OutsideFiles | undefined;
+  /**
+   * The memory limits for one statement and for all together. Exceeding them gives error 1037. The defaults are derived
+   * from the heap size.
+   */
+  readonly memory?:
+    | {
+        readonly statementBytes: number;
+        readonly serverBytes: number;
+        /**
+         * The limit on the keys and values that one transaction writes. Buffering and committing them takes several
+         * times as much memory.
+         */
+        readonly transactionBytes?: number;
+      }
+    | undefined;
+  /** The layer adds its parts to this budget, and shows all parts in performance_schema. */
+  readonly memoryBudget?: MemoryBudget | undefined;
+}
+
+/** Returns the host:port on which clients connect. */
+export function addressOf({
+  variables,
+  advertisedHost,
+}: Pick<SessionLayerOptions, 'variables' | 'advertisedHost'>): string {
+  return `${advertisedHost ?? variables['bind_address'] ?? 'localhost'}:${variables['port'] ?? 0}`;
+}
+
+/** Creates the context, which loads the accounts and persisted variables. */
+export async function openServerContext(
+  options: SessionLayerOptions,
+  sharedPlanner: StatementPlanner,
+  sync: SchemaSync | undefined,
+  offload?: PlanOffload,
+): Promise<ServerContext> {
+  const { env, storage, binlog } = options;
+  const uuid = await serverUuid(storage, env.random);
+  const version = serverVersion(options.version, await announcedVersion(storage, options.mysqlVersion));
+  const directory = options.variables['datadir'] === undefined ? undefined : String(options.variables['datadir']);
+  const fixed = new Map<string, Datum>([
+    ['version', version],
+    ['innodb_version', version.replace(/-.*/, '')],
+    ['version_comment', 'Shoal'],
+    ['system_time_zone', options.systemTimeZone],
+    ['server_uuid', uuid],
+    ...fixedLogVariables(binlog, options.variables['datadir'] ?? null),
+    ...defaultLogFiles(directory),
+    ...Object.entries(options.variables),
+  ]);
+  const globals = new GlobalVariables(fixed, computedLogVariables(binlog));
+  const shares = memoryShares(env.host);
+  const processes = new ProcessList(env.clock);
+  const userLocks = new UserLocks();
+  const replicas = new ReplicaList();
+  const cut = (connectionId: number): void => processes.find(connectionId)?.kill('connection');
+  const persisted = await PersistedVariables.open(storage, globals);
+  const status = new ServerStatus(env.clock);
+  const resources = new ResourceControl({
+    env,
+    groups: await GroupStore.open(storage),
+    address: addressOf(options),
+    isShared: options.isShared === true,
+  });
+  resources.limitStatements(globals.number('innodb_thread_concurrency'));
+  const logs = new ServerLogs({ env, globals, status, version, directory });
+  const accounts = await AccountStore.open(storage, sync);
+  const deadlocks = new DeadlockLog({
+    env,
+    processes,
+    globals,
+    logger: options.logger,
+    elsewhere: (ids) => context.gateways?.otherTransactions({ ids, lockBytes: DEADLOCK_LOCK_BYTES }),
+  });
+  const context: ServerContext = {
+    sharedPlanner,
+    env,
+    storage,
+    globals,
+    persisted,
+    accounts,
+    processes,
+    status,
+    logger: options.logger,
+    logs,
+    resources,
+    summaries: new StatementSummaries(env.clock),
+    activities: new AccountActivities(),
+    usage: new AccountUsage(env.clock),
+    userLocks,
+    deadlocks,
+    branches: new XaTransactions({
+      env,
+      storage,
+      gateways: sync,
+      serverLocks: sharedPlanner.locks.serverLocks,
+      address: addressOf(options),
+      logger: options.logger,
+    }),
+    clusterLocks: sync && new ClusterLocks({ env, storage, gateways: sync, local: userLocks, cut }),
+    address: addressOf(options),
+    gateways:
+      sync &&
+      new GatewayGroup(sync, {
+        processes,
+        replicas,
+        logs,
+        deadlocks,
+        clock: env.clock,
+        members: options.members,
+        setGlobal: (name, value) => {
+          const definition = findVariable(name);
+          if (definition === undefined) return;
+          const taken = variableOfText(definition, value);
+          globals.set(definition, taken);
+          alsoSetGlobally(globals, name, taken);
+          accounts.rightsChanged();
+          logs.settingsChanged();
+          if (name === 'innodb_thread_concurrency') resources.limitStatements(Number(taken));
+        },
+      }),
+    sharedPlans: new PlanCache(shares.keptPlansBytes),
+    bindings: await BindingStore.open(storage),
+    runningStatementMemory: new RunningStatementMemory(shares.planBytes, env.host),
+    preparedTexts: new PreparedTextCache(shares.keptPlansBytes),
+    normalizer: new Normalizer(),
+    systemTimeZone: findTimeZone(options.systemTimeZone) ?? UTC,
+    temporaryMemory: {
+      usedBytes: 0,
+      limitBytes: () => Math.min(globals.number('temptable_max_ram'), shares.statementsBytes),
+    },
+    memory: new MemoryAccount(options.memory?.serverBytes ?? shares.statementsBytes, {
+      files: options.temporaryFiles ?? ownFiles(env),
+      host: env.host,
+    }),
+    statementMemoryBytes: options.memory?.statementBytes ?? shares.statementBytes,
+    transactionBytes: Math.min(options.memory?.transactionBytes ?? MAX_TRANSACTION_BYTES, MAX_TRANSACTION_BYTES),
+    memoryBudget: options.memoryBudget,
+    cluster: options.cluster,
+    members: options.members,
+    offload,
+    columnar: options.columnarStatus,
+    binlog,
+    logSettings: binlog && (await LogSettings.open(storage, globals, binlog)),
+    clockHistory: new ClockHistory(options.storageClock ?? env.clock, storage),
+    backups: options.backups,
+    files: serverFilesOf(options),
+    recentGtids: new Set<string>(),
+    openDecoder: options.openDecoder,
+    replicas,
+    version,
+  };
+  options.memoryBudget?.measureStatements(context.memory);
+  return context;
+}
+
+function serverFilesOf({ outsideFiles, variables }: SessionLayerOptions): ServerFiles | undefined {
+  const { secure_file_priv: folder, datadir = '.' } = variables;
+  return outsideFiles && typeof folder === 'string'
+    ? new ServerFiles(outsideFiles, folder, String(datadir))
+    : undefined;
+}
+
+function ownFiles({ disk, host, random }: Env): TemporaryFiles {
+  const name = Buffer.from(random.bytes(8)).toString('hex');
+  return new TemporaryFiles(disk, {
+    directory: `${host.temporaryDirectory}/shoal-${name}`,
+    quotaBytes: Number.MAX_SAFE_INTEGER,
+  });
+}

@@ -1,0 +1,372 @@
+/**
+ * Finds or builds the plan for a statement and runs it. The plan comes from the plan cache, from the prepared
+ * statement, or from the planner, and uses the schema as of the session's read timestamp. If the schema changes before
+ * the statement has read anything, the statement is planned again.
+ */
+
+import type { Ts } from '../../../base/index.ts';
+import { chain, isPromise, type ValueOrPromise } from '../../../base/index.ts';
+import { type Datum, sqlErrors } from '../../../engine/index.ts';
+import { type LoadData, type MeasuredStatement, parseMeasured, type Statement } from '../../../parser/index.ts';
+import type { LoadBatch } from '../../execution/dml/load-rows.ts';
+import type { ReplaySettings } from '../../execution/dml/replay-plan.ts';
+import type { BoundParameter, ResultWriter } from '../../protocol/mysql/session-port.ts';
+import { PastSchema } from '../../schema/catalog/past-schema.ts';
+import type { ReplayedRows } from '../../statement/event-decoder.ts';
+import { type ExecutablePlan, SchemaMoved } from '../../statement/statement-context.ts';
+import { isSchemaChange, traitsOf } from '../../statement/traits.ts';
+import { hasInto, selectInto } from '../commands/select-into.ts';
+import { type LiteralValues, literalValues } from '../plan-cache/plan-cache.ts';
+import type { PlanRequest, PlanSettings } from '../plan-cache/plan-settings.ts';
+import { knownPlan, withPlan } from '../plan-cache/prepared-plans.ts';
+import type { PreparedStatement } from '../plan-cache/prepared-statements.ts';
+import { CapturingWriter } from '../state/capture.ts';
+import { hasByteFrom } from '../state/client-text.ts';
+import { MAX_REPLANS } from '../state/limits.ts';
+import type { PlanRunner } from '../state/plan-runner.ts';
+import type { Answer, Session } from '../state/session.ts';
+import { historicalReadOf, namesTime, sourceTimestamp } from '../state/stale-reads.ts';
+import { isIgnore, isLong, statementKindOf } from '../state/statement-kinds.ts';
+import { timeZoneOf } from '../variables/time-zone.ts';
+import { requireVariable } from '../variables/variable-definition.ts';
+import { withDdlSideEffects } from './ddl-side-effects.ts';
+import { isInSystemDump } from './system-table-dump.ts';
+
+const TYPE_CONVERSIONS = requireVariable('replica_type_conversions');
+
+/** Parses a text, which may contain any statements, and runs them. */
+type RunParsed = (text: Buffer, writer: ResultWriter) => ValueOrPromise<void>;
+
+/** A text from the server is part of a statement that has already been checked, counted and given its digest. */
+type TextOrigin = 'client' | 'server';
+
+export class PlannedStatements {
+  readonly #session: Session;
+  readonly #runner: PlanRunner;
+  readonly #runParsed: RunParsed;
+  /** The number of times that the current command was replanned after a schema change. */
+  #replans = 0;
+
+  constructor(session: Session, runParsed: RunParsed) {
+    this.#session = session;
+    this.#runner = session.planRunner;
+    this.#runParsed = runParsed;
+  }
+
+  /** Starts a new client command, or the next statement of a procedure. */
+  begin(): void {
+    this.#replans = 0;
+    this.#runner.begin();
+  }
+
+  /** Runs a single query or DML statement through the plan cache. Any other text is parsed. */
+  runText(text: Buffer, writer: ResultWriter): ValueOrPromise<void> {
+    return this.#runCached(text, { writer, more: false }, this.#runParsed, 'client');
+  }
+
+  /** Like `runText`, for one statement of a multi-statement text. `runParsed` runs it if it cannot use the cache. */
+  runPart(text: Buffer, answer: Answer, runParsed: RunParsed): ValueOrPromise<void> {
+    return this.#runCached(text, answer, runParsed, 'client');
+  }
+
+  /** Like `runPart`, for a query that the server has composed to implement the current statement, such as SHOW. */
+  runComposed(text: Buffer, answer: Answer, runParsed: RunParsed): ValueOrPromise<void> {
+    return this.#runCached(text, answer, runParsed, 'server');
+  }
+
+  #runCached(text: Buffer, answer: Answer, runParsed: RunParsed, origin: TextOrigin): ValueOrPromise<void> {
+    const { writer } = answer;
+    const { normalizer } = this.#session.server;
+    const { cache: plans, planner } = this.#session.plans;
+    const { state } = this.#session;
+    const { firstDoubtfulByte } = state.charsets;
+    const isDoubtful = firstDoubtfulByte <= 0xff && hasByteFrom(text, firstDoubtfulByte);
+    if (isDoubtful || !this.#mayUsePlanCache(origin)) return runParsed(text, writer);
+    const normalized = normalizer.normalize(text, state.sqlMode);
+    if (origin === 'client' && normalized !== undefined && normalized.next >= text.length) {
+      this.#session.process.summary = this.#session.server.summaries.ofHash(
+        state.database,
+        normalized.hash,
+        text,
+        state.sqlMode,
+      );
+    }
+    const literals = normalized === undefined || normalized.next < text.length ? undefined : literalValues(normalizer);
+    if (normalized === undefined || literals === undefined) return runParsed(text, writer);
+    const known = plans.find(normalized, literals, state.planSettings, planner.schema().version);
+    if (known === undefined) return this.#planText(text, literals, answer, runParsed, origin);
+    if (origin === 'client') this.#startStatement();
+    const done = this.#runner.run(known.plan, literals.values, known.kind, known.ignore, answer);
+    return isPromise(done) ? this.#orAgain(done, () => this.#runCached(text, answer, runParsed, origin)) : done;
+  }
+
+  #startStatement(): void {
+    this.#session.server.status.queries++;
+    this.#session.state.startDiagnostics();
+  }
+
+  /**
+   * A cached plan reads current data, and runs without the checks for LOCK TABLES, GTID_NEXT, XA and account limits.
+   */
+  #mayUsePlanCache(origin: TextOrigin): boolean {
+    const { gtidNext, locks, login, transaction, xa } = this.#session;
+    const needsChecks = locks.hasTables || gtidNext.isGiven || xa.branch !== undefined || login.limits?.isWatching;
+    if (isInSystemDump(this.#session)) return false;
+    return (
+      (origin === 'server' || needsChecks !== true) && !this.#readsPast() && transaction.behindSchema === undefined
+    );
+  }
+
+  /** Plans a normalized statement with its literals as parameters, and caches the plan. */
+  #planText(
+    text: Buffer,
+    literals: LiteralValues,
+    answer: Answer,
+    runParsed: RunParsed,
+    origin: TextOrigin,
+  ): ValueOrPromise<void> {
+    const { normalizer } = this.#session.server;
+    const { cache: plans, planner } = this.#session.plans;
+    const { state } = this.#session;
+    const { sqlMode, maxMemoryBytes } = this.#session.plans.parsing;
+    const parsed = (): MeasuredStatement =>
+      parseMeasured(text, { sqlMode, maxMemoryBytes, acceptsParameters: false, literalSlots: normalizer });
+    const { tracer } = this.#session.env;
+    const { statement, memoryBytes } =
+      tracer === undefined ? parsed() : (tracer.span('parse', {}, parsed) as MeasuredStatement);
+    if (traitsOf(statement).runsAs === 'command' || hasInto(statement) || namesTime(statement)) {
+      return runParsed(text, answer.writer);
+    }
+    const { hash } = normalizer;
+    const key = { hash, skeleton: normalizer.skeleton() };
+    const isRepeated = plans.isWorthKeeping(hash);
+    const { version } = planner.schema();
+    if (origin === 'client') this.#startStatement();
+    const request = { ...this.#session.plans.request(literals.types), parameterValues: literals.values };
+    const run = (ready: ExecutablePlan): ValueOrPromise<void> => {
+      const kind = statementKindOf(statement);
+      const ignore = isIgnore(statement);
+      const isWorthKeeping = isRepeated || (ready.columnarTables?.length ?? 0) > 0;
+      if (isWorthKeeping && ready.cacheable && request.fitsKey()) {
+        plans.keep(key, literals, state.planSettings, version, { plan: ready, kind, ignore, memoryBytes });
+      }
+      const done = this.#runner.run(ready, literals.values, kind, ignore, answer);
+      return isPromise(done) ? this.#orAgain(done, () => this.#runCached(text, answer, runParsed, origin)) : done;
+    };
+    const planAndRun = (): ValueOrPromise<void> =>
+      chain(
+        this.#session.plans.made(request, () => planner.plan(statement, text, request)),
+        run,
+      );
+    return this.#session.server.runningStatementMemory.hold(memoryBytes, planAndRun);
+  }
+
+  runStatement(statement: Statement, source: Buffer, answer: Answer): ValueOrPromise<void> {
+    if (this.#readsPast() || namesTime(statement)) return this.#runInPast(statement, source, [], answer);
+    const behind = this.#session.transaction.behindSchema;
+    const { plans } = this.#session;
+    const run = (ready: ExecutablePlan): ValueOrPromise<void> => this.#runStatementPlan(ready, [], statement, answer);
+    const done =
+      behind !== undefined
+        ? chain(plans.planBehind(statement, source, plans.request([]), behind), run)
+        : this.#mayRest(statement)
+          ? this.#planWithRests(statement, source, plans.request([]), run)
+          : chain(plans.plan(statement, source, plans.request([])), run);
+    return isPromise(done) ? this.#orAgain(done, () => this.runStatement(statement, source, answer)) : done;
+  }
+
+  runPrepared(
+    prepared: PreparedStatement,
+    parameters: readonly BoundParameter[],
+    answer: Answer,
+  ): ValueOrPromise<void> {
+    // Only plans that read current data are cached.
+    if (this.#readsPast() || (prepared.plan === undefined && namesTime(prepared.statement))) {
+      const settings = this.#session.state.planSettingsFor(prepared.settings);
+      return this.#runInPast(prepared.statement, prepared.source, parameters, answer, settings);
+    }
+    const done = this.#runPreparedPlan(prepared, parameters, answer);
+    return isPromise(done) ? this.#orAgain(done, () => this.runPrepared(prepared, parameters, answer)) : done;
+  }
+
+  #runPreparedPlan(
+    prepared: PreparedStatement,
+    parameters: readonly BoundParameter[],
+    answer: Answer,
+  ): ValueOrPromise<void> {
+    const values = parameters.map(({ value }) => value);
+    const { statement, source } = prepared;
+    const behind = this.#session.transaction.behindSchema;
+    // Temporary tables can shadow table names, so a session that has any does not share plans.
+    if (this.#session.plans.temporary !== undefined) prepared.stopSharing?.();
+    const schemaVersion = this.#session.planner.schema().version;
+    const settings = this.#session.state.planSettingsFor(prepared.settings);
+    const execution = { schemaVersion, settings, parameters, values };
+    const known = behind === undefined ? knownPlan(prepared.plan, execution) : undefined;
+    if (known !== undefined) return this.#runStatementPlan(known, values, statement, answer, prepared.isStrict);
+    const types = parameters.map(({ type }) => type);
+    const request = { ...this.#session.plans.request(types, settings), parameterValues: values };
+    const run = (ready: ExecutablePlan): ValueOrPromise<void> => {
+      if (behind === undefined && ready.cacheable && request.fitsKey())
+        prepared.plan = withPlan(prepared.plan, { schemaVersion, settings, plan: ready, types });
+      return this.#runStatementPlan(ready, values, statement, answer, prepared.isStrict);
+    };
+    const { plans, planner } = this.#session;
+    if (behind !== undefined) return chain(plans.planBehind(statement, source, request, behind), run);
+    if (this.#mayRest(statement)) return this.#planWithRests(statement, source, request, run);
+    return chain(
+      plans.made(request, () => planner.plan(statement, source, request)),
+      run,
+    );
+  }
+
+  /**
+   * Planning yields only on the first attempt. Otherwise, frequent schema changes could keep it from ever finishing.
+   */
+  #mayRest(statement: Statement): boolean {
+    return isLong(statement) && this.#replans === 0 && !isSchemaChange(statement);
+  }
+
+  /** Plans a long statement, and yields between the planning steps. Throws SchemaMoved. */
+  #planWithRests(
+    statement: Statement,
+    source: Buffer,
+    request: PlanRequest,
+    run: (plan: ExecutablePlan) => ValueOrPromise<void>,
+  ): ValueOrPromise<void> {
+    const { plans, planner } = this.#session;
+    const { version } = planner.schema();
+    const plan = plans.made(request, () => plans.runSteps(planner.planInSteps(statement, source, request)));
+    return chain(plan, (ready) => {
+      if (planner.schema().version !== version) throw new SchemaMoved();
+      return run(ready);
+    });
+  }
+
+  /**
+   * Runs one batch of LOAD DATA as a statement of the open transaction. `ignore` is set by IGNORE or implied by LOCAL.
+   */
+  loadRows(statement: LoadData, ignore: boolean, batch: LoadBatch): ValueOrPromise<void> {
+    const plan = this.#session.planner.planLoad(statement, this.#session.plans.request([]), ignore, batch);
+    const done = this.#runner.run(plan, [], 'insert', ignore, { writer: new CapturingWriter(), more: false });
+    return isPromise(done) ? this.#orAgain(done, () => this.loadRows(statement, ignore, batch)) : done;
+  }
+
+  /** Applies binlog row events as one statement, in the open transaction or with autocommit. */
+  replay(events: readonly ReplayedRows[], given?: Partial<ReplaySettings>): ValueOrPromise<void> {
+    const settings: ReplaySettings = {
+      conversions: new Set(String(this.#session.server.globals.get(TYPE_CONVERSIONS) ?? '').split(',')),
+      isIdempotent: this.#session.state.variables.getByName('rbr_exec_mode') === 'IDEMPOTENT',
+      timeZoneOf: (name) => timeZoneOf(name, this.#session.server.systemTimeZone),
+      ...given,
+    };
+    const plan = this.#session.planner.planReplay(this.#session.plans.request([]), events, settings);
+    const done = this.#runner.run(plan, [], 'other', false, { writer: new CapturingWriter(), more: false });
+    return isPromise(done) ? this.#orAgain(done, () => this.replay(events, given)) : done;
+  }
+
+  /** Returns whether the session's settings or transaction make statements use stale reads. */
+  #readsPast(): boolean {
+    const { state, transaction } = this.#session;
+    return transaction.past !== undefined || (state.readStalenessSeconds !== 0 && transaction.isAutocommit);
+  }
+
+  /** Like `runStatement`, for a stale read at the time that the statement or the session specifies. */
+  async #runInPast(
+    statement: Statement,
+    source: Buffer,
+    parameters: readonly BoundParameter[],
+    answer: Answer,
+    settings?: PlanSettings,
+  ): Promise<void> {
+    const sourceTs = await sourceTimestamp(this.#session, statement, source, parameters);
+    if (sourceTs !== undefined) return this.#writeFromPast(statement, source, parameters, answer, sourceTs, settings);
+    const past = await historicalReadOf(this.#session, statement, source, parameters);
+    const { planner, plans, statements, transaction } = this.#session;
+    const request = plans.request(
+      parameters.map(({ type }) => type),
+      settings,
+    );
+    const values = parameters.map(({ value }) => value);
+    const run = (plan: ExecutablePlan): ValueOrPromise<void> => this.#runStatementPlan(plan, values, statement, answer);
+    if (past === undefined) {
+      const done = Promise.resolve(
+        chain(
+          plans.made(request, () => planner.plan(statement, source, request)),
+          run,
+        ),
+      );
+      return this.#orAgain(done, () => this.#runInPast(statement, source, parameters, answer, settings));
+    }
+    const schema = await planner.catalog.snapshotAt(past.ts);
+    const plan = await plans.made(request, () => planner.planAt(statement, source, request, schema));
+    if (plan.isWrite) throw sqlErrors.cantExecuteInReadOnlyTransaction();
+    // With tidb_read_staleness, information_schema keeps describing the present, as SHOW does.
+    const described = statements.described ?? (past.origin === 'tidb_read_staleness' ? undefined : schema);
+    await transaction.readingAt(past, () => statements.describing(described, () => run(plan)));
+  }
+
+  /** Runs a write that reads some tables as they were at `ts`. Garbage collection keeps that time until it ends. */
+  async #writeFromPast(
+    statement: Statement,
+    source: Buffer,
+    parameters: readonly BoundParameter[],
+    answer: Answer,
+    ts: Ts,
+    settings: PlanSettings | undefined,
+  ): Promise<void> {
+    const session = this.#session;
+    const { catalog } = session.planner;
+    const reader = catalog.storage.snapshot(ts, { checkInterrupted: () => session.checkKilled() });
+    const release = reader.hold();
+    const values = parameters.map(({ value }) => value);
+    try {
+      const past = new PastSchema(await catalog.snapshotAt(ts), reader);
+      const run = async (): Promise<void> => {
+        const request = {
+          ...session.plans.request(
+            parameters.map(({ type }) => type),
+            settings,
+          ),
+          past,
+        };
+        const plan = await session.plans.made(request, () => session.planner.plan(statement, source, request));
+        await this.#runStatementPlan(plan, values, statement, answer);
+      };
+      const runUntilPlanHolds = (): Promise<void> => this.#orAgain(run(), runUntilPlanHolds);
+      await runUntilPlanHolds();
+    } finally {
+      release();
+    }
+  }
+
+  #runStatementPlan(
+    plan: ExecutablePlan,
+    parameters: readonly Datum[],
+    statement: Statement,
+    answer: Answer,
+    isStrict = false,
+  ): ValueOrPromise<void> {
+    if (hasInto(statement)) {
+      const run = (inner: Answer): ValueOrPromise<void> => this.#runner.run(plan, parameters, 'select', false, inner);
+      return selectInto(this.#session, statement, run, answer);
+    }
+    const kind = isStrict ? 'update' : statementKindOf(statement);
+    if (!isSchemaChange(statement)) return this.#runner.run(plan, parameters, kind, isIgnore(statement), answer);
+    const run = (): ValueOrPromise<void> => this.#runner.run(plan, parameters, kind, isIgnore(statement), answer);
+    const done = withDdlSideEffects(this.#session, statement, run);
+    return this.#session.locks.hasTables && traitsOf(statement).commitsImplicitly
+      ? chain(done, () => this.#session.locks.follow())
+      : done;
+  }
+
+  /** Calls `again` if the schema changed before the statement had read anything. */
+  #orAgain(done: Promise<void>, again: () => ValueOrPromise<void>): Promise<void> {
+    return done.catch((error: unknown) => {
+      if (!(error instanceof SchemaMoved)) throw error;
+      if (++this.#replans > MAX_REPLANS) throw sqlErrors.informationSchemaChanged();
+      this.#runner.keepWaits();
+      return again();
+    });
+  }
+}

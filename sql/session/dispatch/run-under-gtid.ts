@@ -1,0 +1,87 @@
+/** Runs statements while GTID_NEXT names a GTID. A transaction whose GTID the binlog already has is skipped. */
+
+import type { ValueOrPromise } from '../../../base/index.ts';
+import type { Statement } from '../../../parser/index.ts';
+import { binlogNoteKey, encodeBinlogNote } from '../../schema/catalog/binlog-records.ts';
+import { traitsOf } from '../../statement/traits.ts';
+import { endsPrepared, hasExactLog } from '../commands/xa.ts';
+import type { Answer, Session } from '../state/session.ts';
+
+/** The number of GTIDs remembered between their commit on this server and their appearance in the binlog. */
+const MAX_RECENT = 4096;
+
+/** Runs a statement while GTID_NEXT is a GTID. */
+export async function runUnderGtid(
+  session: Session,
+  statement: Statement,
+  answer: Answer,
+  run: () => ValueOrPromise<void>,
+): Promise<void> {
+  const { gtidNext, transaction } = session;
+  if (statement.kind === 'commit' || statement.kind === 'rollback' || statement.kind === 'xa') {
+    return endUnderGtid(session, statement, run);
+  }
+  const { logged } = traitsOf(statement);
+  if (logged === 'never') return run();
+  if (!gtidNext.admitsChanges) {
+    if (!transaction.inTransaction) gtidNext.end();
+    return session.ok(answer);
+  }
+  const { commits } = transaction;
+  try {
+    await run();
+  } catch (error) {
+    if (!transaction.inTransaction) gtidNext.end();
+    throw error;
+  }
+  // A statement that changed no rows leaves the GTID for the next statement.
+  if (transaction.inTransaction || (logged === 'rows' && transaction.commits === commits)) return;
+  remember(session);
+  gtidNext.end();
+}
+
+/** Ends a transaction under GTID_NEXT. As in MySQL, an empty transaction still logs its GTID. */
+async function endUnderGtid(session: Session, statement: Statement, run: () => ValueOrPromise<void>): Promise<void> {
+  const { transaction, gtidNext } = session;
+  const isXa = statement.kind === 'xa';
+  const ends = isXa ? statement.action !== 'start' && statement.action !== 'end' : transaction.inTransaction;
+  const { commits } = transaction;
+  const wasPrepared = isXa && endsPrepared(session, statement);
+  const commitsHere =
+    statement.kind === 'commit' ||
+    (isXa && (statement.action === 'commit' || statement.action === 'prepare' || wasPrepared));
+  if (ends && commitsHere && !isXa && !transaction.isDirty && gtidNext.owned !== undefined) await noteGtid(session);
+  try {
+    await run();
+    // A prepared XA transaction commits under the GTID with which it was prepared, and may log the current GTID itself.
+    const hasCommitted = transaction.commits > commits;
+    const isTold = hasCommitted && (!wasPrepared || hasExactLog(session));
+    if (isXa && statement.action === 'commit' && !isTold) await commitNothing(session);
+    if (ends && commitsHere) remember(session);
+  } finally {
+    if (ends) gtidNext.end();
+  }
+}
+
+function remember({ gtidNext, server }: Session): void {
+  const { owned } = gtidNext;
+  if (owned === undefined) return;
+  if (server.recentGtids.size >= MAX_RECENT) server.recentGtids.clear();
+  server.recentGtids.add(owned);
+}
+
+/** Records the GTID in the open transaction, or in a new one, so that it is logged even without changes. */
+async function noteGtid(session: Session): Promise<void> {
+  const gtid = session.gtidNext.owned;
+  if (gtid === undefined) return;
+  const transaction = await session.transaction.lockable();
+  const note = { kind: 'transaction', gtid } as const;
+  transaction.put(binlogNoteKey({ startTs: transaction.startTs, order: 0 }, note), encodeBinlogNote(note));
+}
+
+async function commitNothing(session: Session): Promise<void> {
+  if (session.gtidNext.owned === undefined || session.server.binlog === undefined) return;
+  await session.transaction.start({ snapshot: false });
+  await noteGtid(session);
+  await session.transaction.commit();
+}

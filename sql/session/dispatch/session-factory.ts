@@ -1,0 +1,140 @@
+/** Authenticates accounts and opens sessions. The MySQL and Flight servers enter the SQL layer here. */
+
+import { within } from '../../../base/index.ts';
+import { type SqlError, sqlErrors } from '../../../engine/index.ts';
+import { TransactionError } from '../../../tikv-lite/index.ts';
+import type {
+  ConnectionControl,
+  ConnectionIdentity,
+  RefusedLogin,
+  SessionFactory,
+} from '../../protocol/mysql/session-port.ts';
+import { type TlsVersion, tlsVersionsOf } from '../../protocol/mysql/tls-versions.ts';
+import { AccountAccess, fullAccess, INTERNAL_ACCOUNT } from '../../schema/privilege/account-access.ts';
+import type { AccountCredentials } from '../../schema/privilege/account-store.ts';
+import type { RoleSettings } from '../../schema/privilege/roles.ts';
+import { OWN_CONNECTION } from '../monitoring/process-list.ts';
+import type { ServerStatus } from '../monitoring/server-status.ts';
+import { AccountLimits, checkConnections } from '../state/account-limits.ts';
+import type { ServerContext } from '../state/server-context.ts';
+import { roleSettings } from '../variables/role-settings.ts';
+import { requireVariable } from '../variables/variable-definition.ts';
+import { ClientSession } from './client-session.ts';
+import { LoadedAccounts } from './loaded-accounts.ts';
+
+/** Longer than a failover, and shorter than the 10 seconds after which most drivers give up on a login. */
+const ACCOUNTS_WAIT_MS = 8000;
+/**
+ * TiKV elects a leader after 10 to 20 seconds. A login waits for that, as a statement does, although some drivers give up
+ * first. The accounts that were loaded last might admit one that has been dropped since.
+ */
+const TIKV_ACCOUNTS_WAIT_MS = 30_000;
+
+export class SqlSessionFactory implements SessionFactory {
+  readonly loaded: LoadedAccounts;
+  readonly #server: ServerContext;
+  readonly #roleSettings: RoleSettings;
+
+  constructor(server: ServerContext) {
+    this.#server = server;
+    this.#roleSettings = roleSettings(server.globals);
+    this.loaded = new LoadedAccounts(server, this.#roleSettings);
+  }
+
+  get newConnectionId(): (() => number) | undefined {
+    const { gateways } = this.#server;
+    return gateways && (() => gateways.newConnectionId());
+  }
+
+  /** One connection more than max_connections is reserved for an administrator. */
+  get maxConnections(): number {
+    return this.#server.globals.number('max_connections') + 1;
+  }
+
+  get status(): ServerStatus {
+    return this.#server.status;
+  }
+
+  get requiresSecureTransport(): boolean {
+    return this.loaded.requiresSecureTransport;
+  }
+
+  get tlsVersions(): readonly TlsVersion[] {
+    return tlsVersionsOf(String(this.#server.globals.get(requireVariable('tls_version')) ?? ''));
+  }
+
+  async findAccount(user: string, host: string): Promise<AccountCredentials | undefined> {
+    if (!this.#server.accounts.areCurrent) await this.refreshAccounts();
+    return this.loaded.findAccount(user, host);
+  }
+
+  /** Loads the changes of other gateways. Throws SqlError 1030, which names the cause, if the cluster is unavailable. */
+  async refreshAccounts(): Promise<void> {
+    const { accounts, env, storage } = this.#server;
+    const waitMs = storage.isTikv === true ? TIKV_ACCOUNTS_WAIT_MS : ACCOUNTS_WAIT_MS;
+    let cause = `no response within ${waitMs / 1000} seconds`;
+    try {
+      const refreshed = accounts.refresh().then(() => true);
+      if (await within(env.timers, waitMs, refreshed)) return;
+      cause = storage.outageCause?.() ?? cause;
+    } catch (error) {
+      if (!(error instanceof TransactionError)) throw error;
+      cause = storage.outageCause?.() ?? error.message;
+    }
+    throw sqlErrors.getErrno(168, `cannot read the accounts: ${cause}`);
+  }
+
+  refused({ user, host, connectionId, database, tls, attributes }: RefusedLogin, { errno, message }: SqlError): void {
+    const session = { connectionId, user, host, account: `${user}@${host}`, database: database ?? null };
+    this.#server.logs.refused(session, { tls, errno, attributes }, message);
+  }
+
+  async open(identity: ConnectionIdentity, control: ConnectionControl): Promise<ClientSession> {
+    const { accounts, activities, sharedPlanner, processes, status } = this.#server;
+    if (!this.#server.accounts.areCurrent) await this.refreshAccounts();
+    const account = this.loaded.match(identity.user, identity.host);
+    if (account === undefined) throw sqlErrors.accessDenied(identity.user, identity.host, true);
+    const access = new AccountAccess(accounts, account, identity.host, this.#roleSettings);
+    const isNew = processes.find(identity.connectionId) === undefined;
+    const isFull = isNew && processes.size >= this.maxConnections - 1;
+    if (isFull && !access.holdsGlobally('CONNECTION_ADMIN', 'SUPER')) throw sqlErrors.conCountError();
+    if (identity.database !== undefined) {
+      access.checkDatabase(identity.database);
+      if (!sharedPlanner.hasDatabase(identity.database)) throw sqlErrors.badDb(identity.database);
+      access.enter(identity.database);
+    }
+    checkConnections(this.#server, account);
+    const login = { account: access.account, access, limits: new AccountLimits(this.#server, account) };
+    const session = new ClientSession(this.#server, { identity, control, login });
+    const { process } = session.session;
+    processes.add(process);
+    this.#server.logs.connected(process.log.names, { tls: identity.tls, errno: 0, attributes: identity.attributes });
+    activities.of(identity.user, identity.host).connections++;
+    status.connections++;
+    status.maxUsedConnections = Math.max(status.maxUsedConnections, processes.size);
+    return session;
+  }
+
+  /** Opens a session with root's privileges and no connection, for embedding and for tests. */
+  openInternal(connectionId: number, control: ConnectionControl, account = INTERNAL_ACCOUNT): ClientSession {
+    const identity: ConnectionIdentity = {
+      user: 'root',
+      host: 'localhost',
+      connectionId,
+      database: undefined,
+      collationId: 255,
+      attributes: new Map(),
+      tls: false,
+      capabilities: 0,
+    };
+    const login = { account, access: fullAccess, limits: undefined };
+    const session = new ClientSession(this.#server, { identity, control, login });
+    const { process } = session.session;
+    this.#server.processes.add(process);
+    if (connectionId !== OWN_CONNECTION) {
+      this.#server.logs.connected(process.log.names, { tls: false, errno: 0, attributes: identity.attributes });
+      this.#server.activities.of(identity.user, identity.host).connections++;
+    }
+    return session;
+  }
+}

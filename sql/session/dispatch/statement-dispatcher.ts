@@ -1,0 +1,332 @@
+/**
+ * Runs the statements of one session. Every statement takes the same path, whether it comes from a client, a prepared
+ * statement or a stored program: the checks for its kind of statement (`statement/traits.ts`), the implicit commit, and
+ * then its plan or its command handler. A plan cache hit skips the checks, but only if the session is in a state in
+ * which none of them applies.
+ */
+
+import type { Ts } from '../../../base/index.ts';
+import { chain, isPromise, type ValueOrPromise, withFinally, yieldNow, yieldToSockets } from '../../../base/index.ts';
+import { sqlErrors, type TypedValue } from '../../../engine/index.ts';
+import {
+  type LoadData,
+  type MeasuredStatement,
+  type ParseOptions,
+  parse,
+  parseMeasured,
+  type Statement,
+  StatementText,
+} from '../../../parser/index.ts';
+import type { LoadBatch } from '../../execution/dml/load-rows.ts';
+import type { ReplaySettings } from '../../execution/dml/replay-plan.ts';
+import type {
+  BoundParameter,
+  PreparedStatementInfo,
+  PrepareOptions,
+  ResultWriter,
+} from '../../protocol/mysql/session-port.ts';
+import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
+import type { ReplayedRows } from '../../statement/event-decoder.ts';
+import { type StatementTraits, traitsOf } from '../../statement/traits.ts';
+import { createInTransaction, startsTransaction } from '../commands/create-in-transaction.ts';
+import { describePrepared } from '../commands/describe-prepared.ts';
+import { truncatesSummary } from '../commands/truncate-summary.ts';
+import { CachedPreparedStatement, type PreparedStatement } from '../plan-cache/prepared-statements.ts';
+import { textWithValues, trimmedText } from '../state/binlog-metadata.ts';
+import { CapturingWriter } from '../state/capture.ts';
+import { textOptions } from '../state/client-text.ts';
+import type { StatementRunner } from '../state/runners.ts';
+import type { Answer, Session } from '../state/session.ts';
+import { checkAllowedInPast } from '../state/stale-reads.ts';
+import { hasLastingEffect, isLong } from '../state/statement-kinds.ts';
+import { readOnlyServerError } from '../variables/read-only.ts';
+import { runCommand } from './command-handlers.ts';
+import { PlannedStatements } from './planned-statements.ts';
+import { runUnderGtid } from './run-under-gtid.ts';
+import { isInSystemDump, loadSystemTable, loadsSystemTable, withoutAriaOptions } from './system-table-dump.ts';
+
+/** The number of statements of a multi-statement text that run before the session yields. */
+const STATEMENTS_PER_SLICE = 64;
+
+interface StartedStatement {
+  readonly done: ValueOrPromise<void>;
+  /** The offset of the next statement in the text. */
+  readonly next: number;
+}
+
+/** Returns whether a command describes or reads tables, so that a historical transaction applies to it. */
+function readsSchema(statement: Statement): boolean {
+  if (statement.kind === 'admin')
+    return statement.action.kind === 'check-table' || statement.action.kind === 'checksum-table';
+  return statement.kind === 'show' || statement.kind === 'describe-table' || statement.kind === 'table-maintenance';
+}
+
+export class StatementDispatcher implements StatementRunner {
+  unbound: readonly BoundParameter[] = [];
+  described: CatalogSnapshot | undefined;
+  acceptsMultipleStatements = false;
+  readonly #session: Session;
+  readonly #planned: PlannedStatements;
+
+  constructor(session: Session) {
+    this.#session = session;
+    this.#planned = new PlannedStatements(session, (text, writer) => this.#parseAndRun(text, writer));
+  }
+
+  begin(): void {
+    this.#planned.begin();
+  }
+
+  /** COM_QUERY. */
+  runQuery(text: Buffer, writer: ResultWriter): ValueOrPromise<void> {
+    return this.#planned.runText(text, writer);
+  }
+
+  #parseAndRun(sent: Buffer, writer: ResultWriter): ValueOrPromise<void> {
+    const text = isInSystemDump(this.#session) ? withoutAriaOptions(sent) : sent;
+    if (!this.acceptsMultipleStatements) {
+      return this.#runParsed(parseMeasured(text, this.#textOptions()), text, { writer, more: false });
+    }
+    const statements = new StatementText(text);
+    const first = this.#runNext(statements, 0, text, writer);
+    return first.next < text.length ? this.#runOthers(first, statements, text, writer) : first.done;
+  }
+
+  #textOptions(): ParseOptions {
+    return textOptions(this.#session.plans.parsing);
+  }
+
+  #runNext(statements: StatementText, from: number, text: Buffer, writer: ResultWriter): StartedStatement {
+    const { statement, next, memoryBytes } = statements.next(from, this.#textOptions());
+    if (statement === undefined) throw sqlErrors.emptyQuery();
+    const { process } = this.#session;
+    const part = text.subarray(from, next);
+    process.log.piece = part;
+    process.detachString = () => trimmedText(part);
+    const answer = { writer, more: next < text.length };
+    const run = (): ValueOrPromise<void> => this.#runParsed({ statement, memoryBytes }, text, answer);
+    // A text with one statement has already been looked up in the plan cache.
+    const mayBeCached = part.length < text.length && traitsOf(statement).runsAs !== 'command' && !isLong(statement);
+    return { done: mayBeCached ? this.#planned.runPart(part, answer, run) : run(), next };
+  }
+
+  async #runOthers(
+    first: StartedStatement,
+    statements: StatementText,
+    text: Buffer,
+    writer: ResultWriter,
+  ): Promise<void> {
+    const { env, planRunner, process } = this.#session;
+    let started = first;
+    for (let count = 1; ; count++) {
+      if (isPromise(started.done)) await started.done;
+      if (started.next >= text.length) return;
+      process.nextStatement(text.subarray(started.next));
+      planRunner.begin();
+      if (count % STATEMENTS_PER_SLICE === 0) await yieldNow(env.timers);
+      started = this.#runNext(statements, started.next, text, writer);
+    }
+  }
+
+  #runParsed({ statement, memoryBytes }: MeasuredStatement, text: Buffer, answer: Answer): ValueOrPromise<void> {
+    const run = (): ValueOrPromise<void> => this.#run(statement, text, answer);
+    return this.#session.server.runningStatementMemory.hold(memoryBytes, () =>
+      chain(this.#yieldAfterParsing(statement), run),
+    );
+  }
+
+  #yieldAfterParsing(statement: Statement): Promise<void> | undefined {
+    return isLong(statement) ? yieldToSockets(this.#session.env.timers) : undefined;
+  }
+
+  #run(statement: Statement, source: Buffer, answer: Answer): ValueOrPromise<void> {
+    const session = this.#session;
+    const traits = traitsOf(statement);
+    return this.#checkAndRun(statement, traits, answer, () => {
+      if (startsTransaction(statement)) return createInTransaction(session, statement, source, answer);
+      if (loadsSystemTable(session, statement)) return loadSystemTable(session, statement, source, answer);
+      const truncated = truncatesSummary(session, statement, answer);
+      if (truncated !== false) return truncated === true ? undefined : truncated;
+      if (traits.runsAs !== 'command') return this.#planned.runStatement(statement, source, answer);
+      const run = (): ValueOrPromise<void> => {
+        this.authorize(statement);
+        return runCommand(session, statement, source, answer);
+      };
+      const ts = readsSchema(statement) && !traits.keepsDiagnostics ? session.transaction.past?.ts : undefined;
+      return ts === undefined ? run() : this.#withSchemaAt(ts, run);
+    });
+  }
+
+  /** Runs a command, and its privilege check, with names that refer to the schema at `ts`. */
+  async #withSchemaAt(ts: Ts, run: () => ValueOrPromise<void>): Promise<void> {
+    const { plans } = this.#session;
+    const current = plans.planner;
+    plans.planner = current.withSchema(await current.catalog.snapshotAt(ts));
+    try {
+      await run();
+    } finally {
+      plans.planner = current;
+    }
+  }
+
+  #checkAndRun(
+    statement: Statement,
+    traits: StatementTraits,
+    answer: Answer,
+    run: () => ValueOrPromise<void>,
+  ): ValueOrPromise<void> {
+    const session = this.#session;
+    const { limits } = session.login;
+    session.server.status.queries++;
+    const mayCommit = answer.more || hasLastingEffect(statement, traits);
+    if (mayCommit !== undefined) session.process.declareEffect(mayCommit);
+    const isCounted = limits?.isWatching === true && session.programs.running.length === 0;
+    if (isCounted && statement.kind !== 'execute') limits.admit(statement);
+    if (traits.keepsDiagnostics) return run();
+    session.state.startDiagnostics();
+    // CREATE TABLE ... START TRANSACTION passes its GTID on to the rows that follow it.
+    if (!session.gtidNext.isGiven || startsTransaction(statement)) return chain(this.#admit(statement, traits), run);
+    return runUnderGtid(session, statement, answer, () => chain(this.#admit(statement, traits), run));
+  }
+
+  /** Refuses a statement that the session's locks, XA state or read-only modes forbid, and does the implicit commit. */
+  #admit(statement: Statement, traits: StatementTraits): ValueOrPromise<void> {
+    const { access, locks, server, state, transaction, xa } = this.#session;
+    if (!locks.isEmpty) locks.check(statement, traits);
+    xa.check(statement, traits);
+    if (transaction.past !== undefined) checkAllowedInPast(this.#session, statement, traits);
+    const error = traits.refusedOnReadOnlyServer ? readOnlyServerError(server.globals, access) : undefined;
+    if (error !== undefined) throw error;
+    if (!traits.refusedInReadOnlyTransaction) return traits.commitsImplicitly ? transaction.commit() : undefined;
+    const refuseIf = (isReadOnly: boolean): void => {
+      if (isReadOnly) throw sqlErrors.cantExecuteInReadOnlyTransaction();
+    };
+    if (!traits.commitsImplicitly) return refuseIf(transaction.isReadOnly);
+    // The commit ends a READ ONLY transaction, so only the session's default can still refuse the statement.
+    return chain(transaction.commit(), () => refuseIf(state.variables.getByName('transaction_read_only') === 1));
+  }
+
+  authorize(statement: Statement): void {
+    const { access, planner, state } = this.#session;
+    const needs = planner.needsOf(statement, state.database);
+    for (const need of needs) {
+      if (need.kind === 'table' && need.isLookedUp === true) planner.fieldList(need.database, need.table);
+      if (need.kind === 'presence' && need.isLookedUp === true && !planner.hasDatabase(need.database)) {
+        throw sqlErrors.badDb(need.database);
+      }
+    }
+    if (needs.length > 0) access.check(needs);
+  }
+
+  /** COM_STMT_PREPARE. The prepared statement keeps a reference to `text`. */
+  prepare(text: Buffer, options?: PrepareOptions): ValueOrPromise<PreparedStatementInfo> {
+    const session = this.#session;
+    const { server, state } = session;
+    state.startDiagnostics();
+    const prepared = this.parsePrepared(text);
+    if (options?.followsSession === true) prepared.settings = undefined;
+    const described = server.runningStatementMemory.hold(prepared.memoryBytes, () =>
+      chain(this.#yieldAfterParsing(prepared.statement), () => describePrepared(session, prepared.text)),
+    );
+    return chain(described, ({ parameterTypes, columns }) => ({
+      statementId: session.prepared.add(prepared),
+      parameterTypes,
+      columns,
+      warnings: state.warningCount,
+    }));
+  }
+
+  parsePrepared(text: Buffer): CachedPreparedStatement {
+    const { login, planner, plans, server, state } = this.#session;
+    server.runningStatementMemory.admit(text.length);
+    // Temporary tables can shadow table names, so a session that has any does not share texts.
+    const settings = plans.temporary === undefined ? state.planSettings : undefined;
+    const prepared = new CachedPreparedStatement(
+      server.preparedTexts.get(text, plans.parsing, settings),
+      state.planSettings,
+    );
+    const { statement } = prepared;
+    login.limits?.checkPassword(statement);
+    const { description } = prepared.text;
+    if (description?.schemaVersion === planner.schema().version) this.#session.access.check(description.needs);
+    else if (traitsOf(statement).runsAs !== 'command') this.authorize(statement);
+    return prepared;
+  }
+
+  runPrepared(
+    prepared: PreparedStatement,
+    parameters: readonly BoundParameter[],
+    answer: Answer,
+  ): ValueOrPromise<void> {
+    if (parameters.length !== prepared.parameterCount) throw sqlErrors.wrongArguments('EXECUTE');
+    const { state } = this.#session;
+    const { database } = prepared.settings ?? state;
+    if (database === state.database || prepared.statement.kind === 'use')
+      return this.#execute(prepared, parameters, answer);
+    // The statement keeps the default database in which it was prepared.
+    const outer = state.database;
+    state.enterDatabase(database);
+    return withFinally(
+      () => this.#execute(prepared, parameters, answer),
+      () => state.enterDatabase(outer === null || this.#session.planner.hasDatabase(outer) ? outer : null),
+    );
+  }
+
+  #execute(prepared: PreparedStatement, parameters: readonly BoundParameter[], answer: Answer): ValueOrPromise<void> {
+    const { statement, source } = prepared;
+    const { process, server } = this.#session;
+    process.detachString = () => textWithValues(source, statement, parameters);
+    if (server.logs.hearsCommands) process.log.heard('Execute', process.detachString());
+    const traits = traitsOf(statement);
+    if (traits.runsAs === 'command' || statement.kind === 'truncate-table') {
+      this.unbound = parameters;
+      return this.#run(statement, source, answer);
+    }
+    return this.#checkAndRun(statement, traits, answer, () => this.#planned.runPrepared(prepared, parameters, answer));
+  }
+
+  runText(sql: string | Buffer, answer: Answer): ValueOrPromise<void> {
+    this.#session.planRunner.ignoreTimeLimit();
+    const source = Buffer.from(sql);
+    if (this.unbound.length === 0)
+      return this.#planned.runStatement(parse(source, this.#textOptions()), source, answer);
+    const prepared = this.parsePrepared(source);
+    const parameters = this.unbound.slice(0, prepared.parameterCount);
+    this.unbound = this.unbound.slice(prepared.parameterCount);
+    return this.#planned.runPrepared(prepared, parameters, answer);
+  }
+
+  runCachedText(sql: string, answer: Answer): ValueOrPromise<void> {
+    if (this.unbound.length > 0) return this.runText(sql, answer);
+    this.#session.planRunner.ignoreTimeLimit();
+    return this.#planned.runComposed(Buffer.from(sql), answer, (text) => this.runText(text, answer));
+  }
+
+  describing(schema: CatalogSnapshot | undefined, run: () => ValueOrPromise<void>): ValueOrPromise<void> {
+    const outer = this.described;
+    this.described = schema;
+    return withFinally(run, () => {
+      this.described = outer;
+    });
+  }
+
+  async evaluate(expression: string | Buffer): Promise<TypedValue> {
+    const writer = new CapturingWriter();
+    await this.runText(Buffer.concat([Buffer.from('SELECT '), Buffer.from(expression)]), {
+      writer,
+      more: false,
+      isExpression: true,
+    });
+    const type = writer.resultColumns[0]?.type;
+    if (type === undefined || writer.resultColumns.length !== 1) throw sqlErrors.operandColumns(1);
+    return { value: writer.resultRows[0]?.[0] ?? null, type };
+  }
+
+  loadRows(statement: LoadData, ignore: boolean, batch: LoadBatch): ValueOrPromise<void> {
+    return this.#planned.loadRows(statement, ignore, batch);
+  }
+
+  replay(events: readonly ReplayedRows[], settings?: Partial<ReplaySettings>): ValueOrPromise<void> {
+    return this.#planned.replay(events, settings);
+  }
+}

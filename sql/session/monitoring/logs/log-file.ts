@@ -1,0 +1,196 @@
+/**
+ * An append-only log file with size-based rotation. `PATH.1` is the most recent rotated file. Appending never waits for
+ * the disk: if the buffer is full or a write fails, entries are dropped and counted.
+ */
+
+import { type Disk, type DiskFile, recoverWith, reportIfBug } from '../../../../base/index.ts';
+import { MAX_UNWRITTEN_LOG_BYTES } from '../limits.ts';
+
+const LINE_FEED = 0x0a;
+
+export interface LogFileOptions {
+  /** Called for each write, because SET GLOBAL can change the path. */
+  path(): string;
+  maxBytes(): number;
+  /** The number of rotated files to keep. */
+  formerFiles(): number;
+  /** The first lines of a new file. */
+  readonly header?: string;
+}
+
+export class LogFile {
+  readonly #disk: Disk;
+  readonly #options: LogFileOptions;
+  #file: DiskFile | undefined;
+  #size = 0;
+  #unwritten: string[] = [];
+  #unwrittenBytes = 0;
+  #writing: Promise<void> | undefined;
+  /** The number of dropped entries. */
+  lost = 0;
+
+  constructor(disk: Disk, options: LogFileOptions) {
+    this.#disk = disk;
+    this.#options = options;
+  }
+
+  append(entry: string): void {
+    if (this.#unwrittenBytes > MAX_UNWRITTEN_LOG_BYTES) {
+      this.lost++;
+      return;
+    }
+    this.#unwritten.push(entry);
+    this.#unwrittenBytes += entry.length;
+    this.#writing ??= this.#write();
+  }
+
+  /** Resolves when every appended entry has been written or dropped. */
+  async settle(): Promise<void> {
+    while (this.#writing !== undefined) await this.#writing;
+  }
+
+  async #write(): Promise<void> {
+    // Entries that are appended synchronously after the first are written together with it.
+    await Promise.resolve();
+    while (this.#unwritten.length > 0) {
+      const entries = this.#unwritten;
+      this.#unwritten = [];
+      this.#unwrittenBytes = 0;
+      try {
+        await this.#put(entries);
+      } catch (error) {
+        reportIfBug(error);
+        this.lost += entries.length;
+        await this.#close();
+      }
+    }
+    this.#writing = undefined;
+  }
+
+  async #put(entries: readonly string[]): Promise<void> {
+    const bytes = Buffer.from(entries.join(''));
+    const path = this.#options.path();
+    if (this.#file !== undefined && this.#file.path !== path) await this.#close();
+    let file = this.#file ?? (await this.#open(path));
+    if (this.#size > 0 && this.#size + bytes.length > this.#options.maxBytes()) {
+      await this.#rotate(path);
+      file = await this.#open(path);
+    }
+    await file.write(this.#size, [bytes]);
+    this.#size += bytes.length;
+  }
+
+  async #open(path: string): Promise<DiskFile> {
+    const slash = path.lastIndexOf('/');
+    if (slash > 0) await this.#disk.makeDirectory(path.slice(0, slash));
+    const file = await this.#disk.open(path, { create: true });
+    this.#file = file;
+    this.#size = await file.size();
+    const { header = '' } = this.#options;
+    if (this.#size === 0 && header !== '') {
+      await file.write(0, [Buffer.from(header)]);
+      this.#size = header.length;
+    }
+    const isTorn = this.#size > 0 && (await file.read(this.#size - 1, 1))[0] !== LINE_FEED;
+    if (isTorn) await file.write(this.#size++, [Uint8Array.of(LINE_FEED)]);
+    return file;
+  }
+
+  async #close(): Promise<void> {
+    const file = this.#file;
+    this.#file = undefined;
+    await file?.close().catch(reportIfBug);
+  }
+
+  async #rotate(path: string): Promise<void> {
+    await this.#close();
+    const former = this.#options.formerFiles();
+    const files = await this.#files(path);
+    for (const number of files.filter((each) => each >= former)) await this.#disk.remove(`${path}.${number}`);
+    for (const number of files.filter((each) => each < former).toReversed()) {
+      await this.#disk.rename(`${path}.${number}`, `${path}.${number + 1}`);
+    }
+    if (former === 0) await this.#disk.remove(path);
+    else await this.#disk.rename(path, `${path}.1`);
+  }
+
+  /** Returns the numbers of the rotated files, newest first. */
+  async #files(path: string): Promise<number[]> {
+    const slash = path.lastIndexOf('/');
+    const names = await this.#disk.list(slash < 0 ? '.' : path.slice(0, slash));
+    const start = `${path.slice(slash + 1)}.`;
+    return names
+      .filter((name) => name.startsWith(start) && /^[1-9]\d*$/.test(name.slice(start.length)))
+      .map((name) => Number(name.slice(start.length)))
+      .sort((left, right) => left - right);
+  }
+
+  /** Implements FLUSH LOGS, for use after the file has been moved by an external tool. */
+  async reopen(): Promise<void> {
+    await this.settle();
+    await this.#close();
+  }
+
+  async rotate(): Promise<void> {
+    await this.settle();
+    if (this.#file !== undefined) await this.#rotate(this.#file.path);
+  }
+
+  /** Deletes the log and its rotated files. */
+  async clear(): Promise<void> {
+    await this.settle();
+    await this.#close();
+    const path = this.#options.path();
+    for (const number of await this.#files(path).catch(recoverWith(() => [])))
+      await this.#disk.remove(`${path}.${number}`);
+    if ((await this.#disk.readFile(path)) !== undefined) await this.#disk.remove(path);
+  }
+
+  /** Returns the most recent complete lines, up to `maxBytes` in total, oldest first. */
+  async lines(maxBytes: number): Promise<string[]> {
+    await this.settle();
+    const path = this.#options.path();
+    const paths = [
+      path,
+      ...(await this.#files(path).catch(recoverWith(() => []))).map((number) => `${path}.${number}`),
+    ];
+    const pieces: string[][] = [];
+    let left = maxBytes;
+    for (const each of paths) {
+      if (left <= 0) break;
+      const { text, isCut } = await this.#end(each, left);
+      left -= text.length;
+      const lines = text.split('\n');
+      pieces.unshift(lines.slice(isCut ? 1 : 0).filter((line) => line !== ''));
+    }
+    return pieces.flat();
+  }
+
+  /** Parses the most recent lines as JSON. A line that a crash left incomplete is skipped. */
+  async records<Entry>(maxBytes: number): Promise<Entry[]> {
+    return (await this.lines(maxBytes)).flatMap((line) => {
+      try {
+        return [JSON.parse(line) as Entry];
+      } catch (error) {
+        reportIfBug(error);
+        return [];
+      }
+    });
+  }
+
+  async #end(path: string, maxBytes: number): Promise<{ readonly text: string; readonly isCut: boolean }> {
+    const file = await this.#disk.open(path, { create: false }).catch(reportIfBug);
+    if (file === undefined) return { text: '', isCut: false };
+    try {
+      const size = await file.size();
+      const from = Math.max(0, size - maxBytes);
+      return { text: Buffer.from(await file.read(from, size - from)).toString('utf8'), isCut: from > 0 };
+    } finally {
+      await file.close();
+    }
+  }
+
+  async close(): Promise<void> {
+    await this.reopen();
+  }
+}

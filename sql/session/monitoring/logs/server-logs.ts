@@ -1,0 +1,233 @@
+/**
+ * Manages a server's general, slow and audit logs according to its system variables. While all are disabled, a
+ * statement only checks a flag of this class.
+ */
+
+import { resolve } from 'node:path';
+import { type Disk, type Env, MemoryDisk } from '../../../../base/index.ts';
+import { requireVariable } from '../../variables/variable-definition.ts';
+import type { GlobalVariables } from '../../variables/variable-store.ts';
+import { MAX_LOG_FILE_BYTES, MAX_LOG_TABLE_BYTES } from '../limits.ts';
+import type { ServerStatus } from '../server-status.ts';
+import { AuditFilter } from './audit-filter.ts';
+import { type AuditedConnection, AuditLog } from './audit-log.ts';
+import { type GeneralCommand, GeneralLog } from './general-log.ts';
+import { LogFile } from './log-file.ts';
+import { type LoggedSession, logHeader } from './logged-session.ts';
+import { SlowLog } from './slow-log.ts';
+import type { StatementEnd } from './statement-end.ts';
+
+/** Administrative statements, which the slow log omits unless log_slow_admin_statements is on. */
+const ADMINISTRATION: ReadonlySet<string> = new Set([
+  ...['alter_table', 'analyze', 'check', 'create_index', 'drop_index', 'optimize', 'repair'],
+]);
+
+const AUDIT_SETTINGS = [
+  'audit_log_policy',
+  'audit_log_include_commands',
+  'audit_log_exclude_commands',
+  'audit_log_include_accounts',
+  'audit_log_exclude_accounts',
+] as const;
+
+export interface ServerLogsOptions {
+  readonly env: Env;
+  readonly globals: GlobalVariables;
+  readonly status: ServerStatus;
+  readonly version: string;
+  /** The data directory, with a trailing slash. If undefined, the logs are kept in memory. */
+  readonly directory: string | undefined;
+}
+
+/** Returns the default values of the log file variables for `datadir`. */
+export function defaultLogFiles(datadir: string | undefined): [string, string][] {
+  const directory = `${datadir ?? ''}log/`;
+  return [
+    ['general_log_file', `${directory}general.log`],
+    ['slow_query_log_file', `${directory}slow.log`],
+    ['audit_log_file', `${directory}audit.log`],
+  ];
+}
+
+/** The session's thresholds for the slow log. */
+export interface SlowLimits {
+  readonly longQueryMs: number;
+  readonly minExaminedRows: number;
+}
+
+export class ServerLogs {
+  /** True if some log needs to be notified when a statement ends. */
+  watchesEnds = false;
+  /** True if the general log is on, and so needs every incoming command. */
+  hearsCommands = false;
+  readonly slow: SlowLog;
+  readonly general: GeneralLog;
+  readonly audit: AuditLog;
+  readonly #globals: GlobalVariables;
+  readonly #status: ServerStatus;
+  readonly #directory: string | undefined;
+  readonly #files: readonly LogFile[];
+  #auditFilter: AuditFilter;
+  #auditText = '';
+  #targets = { file: false, table: false };
+  #isSlowLogOn = false;
+
+  constructor({ env, globals, status, version, directory }: ServerLogsOptions) {
+    this.#globals = globals;
+    this.#status = status;
+    this.#directory = directory;
+    const disk: Disk = directory === undefined ? new MemoryDisk() : env.disk;
+    const header = logHeader(version, globals.number('port'));
+    const textFile = (variable: string): LogFile =>
+      new LogFile(disk, {
+        path: () => this.#path(variable),
+        maxBytes: () => MAX_LOG_FILE_BYTES,
+        formerFiles: () => 1,
+        header,
+      });
+    const records = (name: string): LogFile =>
+      new LogFile(disk, {
+        path: () => `${directory ?? ''}log/${name}`,
+        maxBytes: () => MAX_LOG_TABLE_BYTES / 2,
+        formerFiles: () => 1,
+      });
+    const auditFile = new LogFile(disk, {
+      path: () => this.#path('audit_log_file'),
+      maxBytes: () => globals.number('audit_log_rotate_on_size') || Number.POSITIVE_INFINITY,
+      formerFiles: () => globals.number('audit_log_rotations'),
+    });
+    const files = [textFile('slow_query_log_file'), textFile('general_log_file'), auditFile] as const;
+    const tables = [records('slow-log.jsonl'), records('general-log.jsonl')] as const;
+    this.slow = new SlowLog(env.clock, files[0], tables[0]);
+    this.general = new GeneralLog(env.clock, files[1], tables[1]);
+    this.audit = new AuditLog(env.clock, auditFile);
+    this.#files = [...files, ...tables];
+    this.#auditFilter = this.#readAuditFilter();
+    this.settingsChanged();
+  }
+
+  /** As in MySQL, a relative path is resolved against the data directory. */
+  #path(variable: string): string {
+    const path = String(this.#globals.get(requireVariable(variable)) ?? '');
+    const directory = this.#directory ?? '';
+    return path.startsWith('/') || path.startsWith(directory) ? path : directory + path;
+  }
+
+  /** Returns whether SQL may direct a log to this path. It must be in the log directory or under secure_file_priv. */
+  mayWriteTo(path: string): boolean {
+    if (path === '' || /\.(cnf|ini)$/i.test(path) || path.includes('\0')) return false;
+    const directory = this.#directory ?? '';
+    const full = resolve(path.startsWith('/') || path.startsWith(directory) ? path : directory + path);
+    const exchanged = String(this.#globals.get(requireVariable('secure_file_priv')) ?? '');
+    return [`${directory}log/`, exchanged]
+      .filter((folder) => folder !== '')
+      .some((folder) => full.startsWith(`${resolve(folder)}/`));
+  }
+
+  /** Must be called after every change of a global variable. `session` is the one that made the change. */
+  settingsChanged(session?: LoggedSession): void {
+    const globals = this.#globals;
+    const outputs = String(globals.get(requireVariable('log_output')) ?? '')
+      .toUpperCase()
+      .split(',');
+    const isOn = !outputs.includes('NONE');
+    this.#targets = { file: isOn && outputs.includes('FILE'), table: isOn && outputs.includes('TABLE') };
+    this.#isSlowLogOn = isOn && globals.number('slow_query_log') === 1;
+    this.hearsCommands = isOn && globals.number('general_log') === 1;
+    this.#auditSettingsChanged(session);
+    this.watchesEnds = this.#isSlowLogOn || this.#auditFilter.hasStatements;
+  }
+
+  #auditSettings(): Record<(typeof AUDIT_SETTINGS)[number], string> {
+    const entries = AUDIT_SETTINGS.map((name) => [name, String(this.#globals.get(requireVariable(name)) ?? '')]);
+    return Object.fromEntries(entries) as Record<(typeof AUDIT_SETTINGS)[number], string>;
+  }
+
+  #readAuditFilter(): AuditFilter {
+    const settings = this.#auditSettings();
+    return new AuditFilter({
+      policy: settings.audit_log_policy,
+      includeCommands: settings.audit_log_include_commands,
+      excludeCommands: settings.audit_log_exclude_commands,
+      includeAccounts: settings.audit_log_include_accounts,
+      excludeAccounts: settings.audit_log_exclude_accounts,
+    });
+  }
+
+  /** Logs changes of the audit settings. Disabling the log is recorded as its last event. */
+  #auditSettingsChanged(session: LoggedSession | undefined): void {
+    const settings = this.#auditSettings();
+    const text = JSON.stringify(settings);
+    if (text === this.#auditText) return;
+    const wasOn = this.#auditText !== '' && this.#isAudited();
+    this.#auditText = text;
+    this.#auditFilter = this.#readAuditFilter();
+    if (!wasOn && !this.#isAudited()) return;
+    const event = !this.#isAudited() ? 'shutdown' : wasOn ? 'settings' : 'startup';
+    this.audit.settings(event, settings, session);
+  }
+
+  #isAudited(): boolean {
+    return this.#auditFilter.hasLogins || this.#auditFilter.hasStatements;
+  }
+
+  // ---- events ----
+
+  connected(session: LoggedSession, connection: AuditedConnection): void {
+    if (this.hearsCommands) {
+      const place = `on ${session.database ?? ''} using ${connection.tls ? 'SSL/TLS' : 'TCP/IP'}`;
+      this.heard(session, 'Connect', `${session.user}@${session.host} ${place}`);
+    }
+    if (this.#auditFilter.hasLogins && this.#auditFilter.hasAccount(session.account)) {
+      this.audit.connected(session, connection);
+    }
+  }
+
+  refused(session: LoggedSession, connection: AuditedConnection, message: string): void {
+    this.#status.abortedConnects++;
+    if (this.hearsCommands) this.heard(session, 'Connect', message);
+    if (this.#auditFilter.hasLogins) this.audit.connected(session, connection);
+  }
+
+  disconnected(session: LoggedSession): void {
+    if (this.hearsCommands) this.heard(session, 'Quit', '');
+    if (this.#auditFilter.hasLogins && this.#auditFilter.hasAccount(session.account)) this.audit.disconnected(session);
+  }
+
+  heard(session: LoggedSession, command: GeneralCommand, text: string): void {
+    this.general.add(session, command, text, this.#targets);
+  }
+
+  ended(session: LoggedSession, limits: SlowLimits, statement: StatementEnd): void {
+    const isSlow = statement.course.tookMs > limits.longQueryMs;
+    if (isSlow) this.#status.slowQueries++;
+    const isAudited =
+      this.#auditFilter.hasStatements &&
+      this.#auditFilter.hasCommand(statement.command, statement.isGlobal) &&
+      this.#auditFilter.hasAccount(session.account);
+    const isLogged = this.#isSlowLogOn && this.#isWorthLogging(isSlow, limits, statement);
+    if (!isAudited && !isLogged) return;
+    const described = statement.describe();
+    if (isLogged) this.slow.add(session, described, this.#targets);
+    if (isAudited) this.audit.ended(session, described);
+  }
+
+  #isWorthLogging(isSlow: boolean, { minExaminedRows }: SlowLimits, statement: StatementEnd): boolean {
+    const globals = this.#globals;
+    const { course } = statement;
+    const isByScan = course.readsWholeTable && globals.number('log_queries_not_using_indexes') === 1;
+    if ((!isSlow && !isByScan) || course.rowsExamined < minExaminedRows) return false;
+    if (ADMINISTRATION.has(statement.command) && globals.number('log_slow_admin_statements') === 0) return false;
+    return isSlow || this.slow.passes(globals.number('log_throttle_queries_not_using_indexes'));
+  }
+
+  /** FLUSH LOGS. */
+  async reopen(): Promise<void> {
+    for (const file of this.#files) await file.reopen();
+  }
+
+  async close(): Promise<void> {
+    if (this.#isAudited()) this.audit.settings('shutdown', {});
+    await this.reopen();
+  }
+}

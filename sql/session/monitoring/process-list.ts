@@ -1,0 +1,98 @@
+/** The sessions of a server by connection id: SHOW PROCESSLIST and KILL. */
+
+import type { Clock, Ts } from '../../../base/index.ts';
+import type { Transaction } from '../../../tikv-lite/index.ts';
+
+/** The connection id of internal sessions. No client has it. */
+export const OWN_CONNECTION = 0;
+
+/** The transaction state that system tables show for a session. */
+export interface OpenTransaction {
+  /** Undefined while none is open. */
+  readonly open: Pick<Transaction, 'startTs' | 'activity'> | undefined;
+  /** The snapshot timestamp, or undefined while the transaction has no read view. */
+  readonly viewTs: Ts | undefined;
+  readonly isolation: string;
+  readonly isReadOnly: boolean;
+  /** True if the transaction lasts until COMMIT or ROLLBACK, and false for autocommit. */
+  readonly inTransaction: boolean;
+}
+
+export type ProcessCommand = 'Sleep' | 'Query' | 'Execute' | 'Prepare' | 'Binlog Dump' | 'Binlog Dump GTID';
+
+/** A session as the process list shows it. */
+export interface Process {
+  readonly connectionId: number;
+  readonly user: string;
+  readonly host: string;
+  /** user@host of the account that it logged in as. */
+  readonly account: string;
+  /** Only others with SYSTEM_USER may kill it. */
+  readonly isSystemUser: boolean;
+  database(): string | null;
+  command(): ProcessCommand;
+  /** The start of the current command, on the monotonic clock. */
+  readonly sinceMs: number;
+  /** Returns the State column of SHOW PROCESSLIST, or '' between commands. */
+  stage(): string;
+  /** Set by SET RESOURCE GROUP. If undefined, the account's group applies. */
+  resourceGroup: string | undefined;
+  /** The open transaction. */
+  readonly transaction: OpenTransaction;
+  /** Text of the running statement, without passwords and keys. */
+  info(): string | null;
+  /** The same text as it was sent. It is for planning only, and is never shown. */
+  statementText(): string | null;
+  /**
+   * The latest write or locking read of the open transaction, or else its latest statement. The text has no passwords
+   * and keys, and may be truncated.
+   */
+  lastStatement(): string | null;
+  kill(target: 'connection' | 'query'): void;
+  isCompressed(): boolean;
+  /** The connection attributes that the client sent at login. */
+  readonly identity: { readonly attributes: ReadonlyMap<string, string> };
+  /** Undefined without TLS. */
+  tlsDetails(): { readonly version: string; readonly cipher: string } | undefined;
+}
+
+export class ProcessList {
+  readonly #processes = new Map<number, Process>();
+  /** Internal sessions share one connection id, so `#processes` has only the newest of them. */
+  readonly #internal = new Set<Process>();
+  readonly #clock: Clock;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  add(process: Process): void {
+    this.#processes.set(process.connectionId, process);
+    if (process.connectionId === OWN_CONNECTION) this.#internal.add(process);
+  }
+
+  /** Removes the process unless it was replaced, because COM_CHANGE_USER opens a new session with the same id. */
+  remove(process: Process): void {
+    if (this.#processes.get(process.connectionId) === process) this.#processes.delete(process.connectionId);
+    this.#internal.delete(process);
+  }
+
+  find(connectionId: number): Process | undefined {
+    return this.#processes.get(connectionId);
+  }
+
+  get size(): number {
+    return this.#processes.size;
+  }
+
+  all(): readonly Process[] {
+    return [...new Set([...this.#internal, ...this.#processes.values()])].sort(
+      (left, right) => left.connectionId - right.connectionId,
+    );
+  }
+
+  /** Whole seconds the process has been in its state. */
+  seconds(process: Process): number {
+    return Math.max(0, Math.floor((this.#clock.monotonicMs() - process.sinceMs) / 1000));
+  }
+}

@@ -1,0 +1,196 @@
+/**
+ * Statement statistics by digest, for performance_schema.events_statements_summary_by_digest. Each statement costs one
+ * map lookup and a few additions. The digest text is built only the first time that a statement is seen.
+ */
+
+import { type Clock, detachString } from '../../../base/index.ts';
+import { digestText, namesPassword, type ParserMode, withoutSecrets } from '../../../parser/index.ts';
+import { StatementTotals } from './account-activity.ts';
+import { MAX_STATEMENT_SUMMARIES, MAX_SUMMARY_SAMPLE_CHARACTERS } from './limits.ts';
+import { statementEvent } from './statement-events.ts';
+
+/** The latency histogram has buckets that are 19 % apart, starting at one microsecond. */
+const CLASSES_PER_OCTAVE = 4;
+const CLASSES = 32 * CLASSES_PER_OCTAVE;
+const MICROSECONDS = 1_000;
+
+/** The limits of the cache from exact SQL text to summary, for statements that have no hash (SET, COMMIT, …). */
+const MAX_KNOWN_TEXTS = 1_024;
+const MAX_KNOWN_TEXT_BYTES = 256;
+/** Long prepared statements are cached too, because some drivers prepare the same text again for each execution. */
+const MAX_KNOWN_PREPARED_BYTES = 2_048;
+/** The limit of the cache from normalized-text hash to summary. Many hashes can share one digest. */
+const MAX_KNOWN_HASHES = 4 * MAX_STATEMENT_SUMMARIES;
+
+/** Matches the digests of writes and locking reads. */
+const LOCKING = /^(INSERT|UPDATE|DELETE|REPLACE|LOAD|CALL|EXECUTE)\b| FOR (UPDATE|SHARE)\b| IN SHARE MODE\b/;
+
+export interface StatementFailure {
+  readonly errno: number;
+  readonly message: string;
+}
+
+export interface FailedStatement extends StatementFailure {
+  /** The statement that failed, or null if it may hold a password. */
+  readonly sample: string | null;
+  /** On the monotonic clock. */
+  readonly atMs: number;
+}
+
+export class StatementSummary extends StatementTotals {
+  /** The current database. */
+  readonly schema: string | null;
+  /** Null in the overflow summary, which counts all digests beyond the limit. */
+  readonly text: string | null;
+  readonly sample: string | null;
+  /** The kind of statement, as performance_schema names it. */
+  readonly event: string;
+  readonly mayLock: boolean;
+  firstMs = 0;
+  lastMs = 0;
+  lastFailure: FailedStatement | undefined;
+  readonly #counts = new Uint32Array(CLASSES);
+
+  constructor(schema: string | null, text: string | null, sample: string | null) {
+    super();
+    this.schema = schema;
+    this.text = text;
+    this.sample = sample;
+    this.event = statementEvent(text);
+    this.mayLock = text === null || LOCKING.test(text);
+  }
+
+  /** Counts one execution here and in `own`, the account's totals. `endedMs` is on the monotonic clock. */
+  addWith(
+    own: StatementTotals,
+    endedMs: number,
+    tookMs: number,
+    rowsAffected: number,
+    rowsSent: number,
+    warnings: number,
+  ): void {
+    if (this.count === 0) this.firstMs = endedMs;
+    this.lastMs = endedMs;
+    this.add(tookMs, rowsAffected, rowsSent, warnings);
+    own.add(tookMs, rowsAffected, rowsSent, warnings);
+    this.#counts[classOf(tookMs)]!++;
+  }
+
+  /** Counts what an execution has read. */
+  readWith(own: StatementTotals, rowsExamined: number, isFullScan: boolean): void {
+    this.rowsExamined += rowsExamined;
+    own.rowsExamined += rowsExamined;
+    if (!isFullScan) return;
+    this.scans++;
+    own.scans++;
+  }
+
+  /** The message is dropped if `sent`, the statement's text, may hold a password: messages quote values. */
+  failWith(own: StatementTotals, failure: StatementFailure, sent: string): void {
+    this.errors++;
+    own.errors++;
+    const isSecret = this.text === null || namesPassword(sent);
+    // The strings are copied. An error object retains its stack, and a sliced string retains its source.
+    this.lastFailure = {
+      errno: failure.errno,
+      message: isSecret ? '' : detachString(failure.message),
+      sample: isSecret ? null : detachString(withoutSecrets(sent).slice(0, MAX_SUMMARY_SAMPLE_CHARACTERS)),
+      atMs: this.lastMs,
+    };
+  }
+
+  /** Returns the latency quantile `share`, rounded up to a histogram bucket. */
+  quantileMs(share: number): number {
+    let missing = Math.ceil(this.count * share);
+    for (let at = 0; at < CLASSES; at++) {
+      missing -= this.#counts[at]!;
+      if (missing <= 0) return Math.min(this.mostMs, 2 ** ((at + 1) / CLASSES_PER_OCTAVE) / MICROSECONDS);
+    }
+    return this.mostMs;
+  }
+}
+
+function classOf(tookMs: number): number {
+  const at = Math.floor(Math.log2(tookMs * MICROSECONDS) * CLASSES_PER_OCTAVE);
+  return at < 0 ? 0 : Math.min(at, CLASSES - 1);
+}
+
+export class StatementSummaries {
+  readonly #clock: Clock;
+  readonly #byDigest = new Map<string, StatementSummary>();
+  /** By database, then by the hash of the normalised text. */
+  readonly #byHash = new Map<string | null, Map<number, StatementSummary>>();
+  #knownHashes = 0;
+  readonly #byText = new Map<string, StatementSummary>();
+  #others = new StatementSummary(null, null, null);
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Returns the summary for a statement, given the hash of its normalized text. */
+  ofHash(schema: string | null, hash: number, text: Buffer, mode: ParserMode): StatementSummary {
+    const known = this.#byHash.get(schema)?.get(hash);
+    if (known !== undefined) return known;
+    const summary = this.#ofDigest(schema, text, mode);
+    if (++this.#knownHashes > MAX_KNOWN_HASHES) {
+      this.#byHash.clear();
+      this.#knownHashes = 1;
+    }
+    const hashes = this.#byHash.get(schema);
+    if (hashes === undefined) this.#byHash.set(schema, new Map([[hash, summary]]));
+    else hashes.set(hash, summary);
+    return summary;
+  }
+
+  ofText(schema: string | null, text: Buffer, mode: ParserMode): StatementSummary {
+    return this.#ofText(schema, text, mode, MAX_KNOWN_TEXT_BYTES);
+  }
+
+  ofPrepared(schema: string | null, text: Buffer, mode: ParserMode): StatementSummary {
+    return this.#ofText(schema, text, mode, MAX_KNOWN_PREPARED_BYTES);
+  }
+
+  #ofText(schema: string | null, text: Buffer, mode: ParserMode, maxKnownBytes: number): StatementSummary {
+    if (text.length > maxKnownBytes) return this.#ofDigest(schema, text, mode);
+    const key = `${schema ?? ''}\0${text.toString('latin1')}`;
+    const known = this.#byText.get(key);
+    if (known !== undefined) return known;
+    const summary = this.#ofDigest(schema, text, mode);
+    if (this.#byText.size >= MAX_KNOWN_TEXTS) this.#byText.clear();
+    this.#byText.set(key, summary);
+    return summary;
+  }
+
+  #ofDigest(schema: string | null, text: Buffer, mode: ParserMode): StatementSummary {
+    const digest = digestText(text, mode);
+    const key = `${schema ?? ''}\0${digest}`;
+    const known = this.#byDigest.get(key);
+    if (known !== undefined) return known;
+    if (this.#byDigest.size >= MAX_STATEMENT_SUMMARIES) return this.#others;
+    const sent = text.toString('utf8', 0, MAX_SUMMARY_SAMPLE_CHARACTERS);
+    const sample = namesPassword(sent) || namesPassword(digest) ? null : withoutSecrets(sent);
+    const summary = new StatementSummary(schema, digest, sample);
+    this.#byDigest.set(key, summary);
+    return summary;
+  }
+
+  /** Returns the summaries that have at least one execution. */
+  all(): readonly StatementSummary[] {
+    return [...this.#byDigest.values(), this.#others].filter(({ count }) => count > 0);
+  }
+
+  /** Converts a monotonic time to Unix milliseconds. */
+  dateOf(monotonicMs: number): number {
+    return this.#clock.nowMs() - (this.#clock.monotonicMs() - monotonicMs);
+  }
+
+  /** TRUNCATE TABLE performance_schema.events_statements_summary_by_digest. */
+  clear(): void {
+    this.#byDigest.clear();
+    this.#byHash.clear();
+    this.#byText.clear();
+    this.#knownHashes = 0;
+    this.#others = new StatementSummary(null, null, null);
+  }
+}

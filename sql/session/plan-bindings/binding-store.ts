@@ -1,0 +1,112 @@
+/**
+ * Stores the global bindings for all gateways, as one JSON record each under `mshoal:binding:record:DIGEST`. Every change
+ * also writes a version key. That serializes concurrent changes, and lets other gateways poll a single key.
+ */
+
+import { type Key, keyOf, prefixRange, type Ts } from '../../../base/index.ts';
+import { sqlErrors } from '../../../engine/index.ts';
+import type { Reader, Storage } from '../../../tikv-lite/index.ts';
+import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
+import { MAX_GLOBAL_BINDINGS, MAX_SESSION_BINDINGS } from './limits.ts';
+import { type BindingSet, NO_BINDINGS, type PlanBinding } from './plan-binding.ts';
+
+export const FORMAT = 1;
+
+const RECORD_PREFIX = 'mshoal:binding:record:';
+const VERSION_KEY: Key = keyOf('mshoal:binding:version');
+const PAGE = 256;
+
+/** Receives the current binding, and returns the new one, or undefined to drop it. It may be called several times. */
+export type BindingEdit = (binding: PlanBinding | undefined) => PlanBinding | undefined;
+
+export class BindingStore {
+  global: BindingSet = NO_BINDINGS;
+  readonly #storage: Storage;
+  /** The version key's value and the timestamp at which `global` was read. */
+  #version = '';
+  #readTs: Ts | undefined;
+  #lastId = 0;
+
+  private constructor(storage: Storage) {
+    this.#storage = storage;
+  }
+
+  static async open(storage: Storage): Promise<BindingStore> {
+    const store = new BindingStore(storage);
+    await store.refresh();
+    return store;
+  }
+
+  /** Reloads the global bindings if they have changed. */
+  async refresh(): Promise<void> {
+    const version = textOf(await this.#storage.getLatest(VERSION_KEY));
+    if (version === this.#version) return;
+    const ts = await this.#storage.currentTs();
+    const bindings = await readBindings(this.#storage.snapshot(ts));
+    // A refresh that started later may have finished first.
+    if (this.#readTs !== undefined && this.#readTs > ts) return;
+    this.#readTs = ts;
+    this.#version = version;
+    this.global = this.#setOf(bindings);
+  }
+
+  /** Changes one global binding. Throws error 1105 if there would be too many. */
+  async changeGlobal(digest: string, edit: BindingEdit): Promise<void> {
+    await inTransaction(this.#storage, async (transaction) => {
+      const bindings = await readBindings(transaction);
+      const binding = edited(bindings, digest, edit, MAX_GLOBAL_BINDINGS);
+      if (binding === bindings.get(digest)) return;
+      const key = keyOf(RECORD_PREFIX + digest);
+      if (binding === undefined) transaction.delete(key);
+      else transaction.put(key, Buffer.from(JSON.stringify({ format: FORMAT, binding })));
+      transaction.put(VERSION_KEY, Buffer.from(String(transaction.startTs)));
+    });
+    this.#storage.notices?.publish('settings');
+    await this.refresh();
+  }
+
+  /** Returns a session's bindings with one of them changed. Throws error 1105 if there would be too many. */
+  changeSession({ byDigest }: BindingSet, digest: string, edit: BindingEdit): BindingSet {
+    const binding = edited(byDigest, digest, edit, MAX_SESSION_BINDINGS);
+    const bindings = new Map(byDigest);
+    if (binding === undefined) bindings.delete(digest);
+    else bindings.set(digest, binding);
+    return this.#setOf(bindings);
+  }
+
+  #setOf(byDigest: BindingSet['byDigest']): BindingSet {
+    return byDigest.size === 0 ? NO_BINDINGS : { id: ++this.#lastId, byDigest };
+  }
+}
+
+function edited(
+  bindings: BindingSet['byDigest'],
+  digest: string,
+  edit: BindingEdit,
+  limit: number,
+): PlanBinding | undefined {
+  const binding = edit(bindings.get(digest));
+  if (binding !== undefined && !bindings.has(digest) && bindings.size >= limit) throw sqlErrors.tooManyBindings(limit);
+  return binding;
+}
+
+function textOf(value: Uint8Array | undefined): string {
+  return value === undefined ? '' : Buffer.from(value).toString('utf8');
+}
+
+/** Records of a later format are skipped. They appear only while a cluster is being upgraded. */
+async function readBindings(reader: Pick<Reader, 'scan'>): Promise<Map<string, PlanBinding>> {
+  const bindings = new Map<string, PlanBinding>();
+  const scanner = reader.scan(prefixRange(keyOf(RECORD_PREFIX)), {});
+  try {
+    for (let page = await scanner.next(PAGE); page.length > 0; page = await scanner.next(PAGE)) {
+      for (const { value } of page) {
+        const { format, binding } = JSON.parse(textOf(value)) as { format: number; binding: PlanBinding };
+        if (format === FORMAT) bindings.set(binding.digest, binding);
+      }
+    }
+  } finally {
+    scanner.close();
+  }
+  return bindings;
+}

@@ -1,0 +1,229 @@
+/**
+ * The plan cache for text queries. Plans are found by normalized text, so a cache hit in COM_QUERY needs no parsing.
+ * The key consists of the text without its literals, the session's `PlanSettings`, the schema version and the literals'
+ * types. It also includes the values of any literals that the plan depends on (`fixedSlots`).
+ *
+ * A plan is cached the second time its text is seen, so one-off texts cost no memory. A columnar plan is cached at
+ * once, because such queries are few and take long to plan. Eviction approximates LRU with a
+ * young and an old generation, each bounded in entries and bytes. A plan is dropped if it goes unused for as long as
+ * the young generation takes to fill up.
+ */
+
+import { registerHeapCache } from '../../../base/index.ts';
+import { type Datum, Decimal, type FieldType, fieldTypes } from '../../../engine/index.ts';
+import { type Normalized, type Normalizer, SLOT } from '../../../parser/index.ts';
+import type { ExecutablePlan, StatementKind } from '../../statement/statement-context.ts';
+import { MAX_PLANS_FOR_VALUES, MAX_PLANS_PER_TEXT } from './limits.ts';
+import { type PlanSettings, PlanSettingsPool } from './plan-settings.ts';
+
+/** The maximum number of hashes in a generation. */
+const GENERATION_SIZE = 4096;
+
+export interface CachedStatement {
+  readonly plan: ExecutablePlan;
+  readonly kind: StatementKind;
+  readonly ignore: boolean;
+  /** The plan's approximate size. */
+  readonly memoryBytes: number;
+}
+
+interface Entry extends CachedStatement {
+  readonly skeleton: Uint8Array;
+  readonly settings: PlanSettings;
+  readonly schemaVersion: number;
+  readonly types: readonly FieldType[];
+  /** A copy of the plan's `fits`, so that a lookup need not access plans of different classes. */
+  readonly fits: ExecutablePlan['fits'];
+  /** Values of the literals at the plan's fixed slots. */
+  readonly fixed: readonly Datum[];
+}
+
+/** The literals of one text, decoded. */
+export interface LiteralValues {
+  readonly types: readonly FieldType[];
+  readonly values: readonly Datum[];
+}
+
+export class PlanCache {
+  readonly settings = new PlanSettingsPool();
+  #young = new Map<number, Entry[]>();
+  #old = new Map<number, Entry[]>();
+  /** The hashes of uncached texts that have been seen once. */
+  readonly #seenOnce = new Set<number>();
+  readonly #generationBytes: number;
+  #youngBytes = 0;
+  hits = 0;
+  misses = 0;
+
+  constructor(limitBytes: number) {
+    this.#generationBytes = limitBytes / 2;
+    registerHeapCache(this);
+  }
+
+  /**
+   * Empties the cache under memory pressure. Plans retain patterns and values from their last execution, which the size
+   * estimates miss.
+   */
+  giveUp(): boolean {
+    const hadAny = this.#young.size + this.#old.size > 0;
+    this.#young = new Map();
+    this.#old = new Map();
+    this.#youngBytes = 0;
+    return hadAny;
+  }
+
+  find(
+    normalized: Normalized,
+    { types, values }: LiteralValues,
+    settings: PlanSettings,
+    schemaVersion: number,
+  ): CachedStatement | undefined {
+    const entries = this.#entries(normalized.hash);
+    if (entries !== undefined) {
+      let others = 0;
+      let other: Entry | undefined;
+      for (const entry of entries) {
+        if (
+          entry.schemaVersion === schemaVersion &&
+          entry.settings === settings &&
+          sameTypes(entry.types, types) &&
+          sameFixed(entry, values) &&
+          normalized.matches(entry.skeleton)
+        ) {
+          if (entry.fits === undefined || entry.fits(values)) {
+            this.hits++;
+            return entry;
+          }
+          if (entry.plan.isOutdated?.() === true) continue;
+          others++;
+          other ??= entry;
+        }
+      }
+      if (others >= MAX_PLANS_FOR_VALUES) {
+        this.hits++;
+        return other;
+      }
+    }
+    this.misses++;
+    return undefined;
+  }
+
+  #entries(hash: number): Entry[] | undefined {
+    const young = this.#young.get(hash);
+    if (young !== undefined) return young;
+    const old = this.#old.get(hash);
+    if (old !== undefined) this.#put(hash, old);
+    return old;
+  }
+
+  #put(hash: number, entries: Entry[]): void {
+    const bytes = memoryOf(entries);
+    this.#youngBytes += bytes - memoryOf(this.#young.get(hash) ?? []);
+    if (this.#young.size >= GENERATION_SIZE || this.#youngBytes > this.#generationBytes) {
+      this.#old = this.#young;
+      this.#young = new Map();
+      this.#youngBytes = bytes;
+    }
+    this.#young.set(hash, entries);
+  }
+
+  /** Returns whether a plan for this hash should be cached, which is the case if the text has been seen before. */
+  isWorthKeeping(hash: number): boolean {
+    if (this.#entries(hash) !== undefined || this.#seenOnce.delete(hash)) return true;
+    if (this.#seenOnce.size >= GENERATION_SIZE) this.#seenOnce.clear();
+    this.#seenOnce.add(hash);
+    return false;
+  }
+
+  /** Caches a plan. `key` must come from the normalization of this statement. */
+  keep(
+    key: { readonly hash: number; readonly skeleton: Uint8Array },
+    { types, values }: LiteralValues,
+    settings: PlanSettings,
+    schemaVersion: number,
+    statement: CachedStatement,
+  ): void {
+    if (statement.memoryBytes > this.#generationBytes / 2) return;
+    const entry: Entry = {
+      ...statement,
+      skeleton: key.skeleton,
+      settings,
+      schemaVersion,
+      types,
+      fits: statement.plan.fits,
+      fixed: statement.plan.fixedSlots.map((slot) => values[slot] ?? null),
+    };
+    const known = this.#entries(key.hash)?.filter((other) => other.schemaVersion === schemaVersion) ?? [];
+    const variants = Math.min(MAX_PLANS_PER_TEXT, this.#generationBytes / statement.memoryBytes);
+    this.#put(key.hash, [entry, ...known].slice(0, variants));
+  }
+}
+
+function memoryOf(entries: readonly Entry[]): number {
+  return entries.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0);
+}
+
+function sameTypes(left: readonly FieldType[], right: readonly FieldType[]): boolean {
+  if (left.length !== right.length) return false;
+  for (let i = 0; i < left.length; i++) if (left[i] !== right[i]) return false;
+  return true;
+}
+
+function sameFixed(entry: Entry, values: readonly Datum[]): boolean {
+  const slots = entry.plan.fixedSlots;
+  for (let i = 0; i < slots.length; i++) {
+    const value = values[slots[i] as number] ?? null;
+    const fixed = entry.fixed[i] ?? null;
+    if (value !== fixed && !(value instanceof Decimal && fixed instanceof Decimal && value.equals(fixed))) return false;
+  }
+  return true;
+}
+
+const BIGINT = fieldTypes.bigint();
+const UNSIGNED = fieldTypes.bigint({ unsigned: true });
+const DOUBLE = fieldTypes.double();
+
+/** One type object per shape, so that types compare by identity. */
+const textTypes: FieldType[] = [];
+const decimalTypes = new Map<number, FieldType>();
+
+function textType(length: number): FieldType {
+  const size = length <= 1 ? length : 33 - Math.clz32(length - 1);
+  return (textTypes[size] ??= fieldTypes.varchar(size === 0 ? 0 : 2 ** (size - 1)));
+}
+
+function decimalType(value: Decimal): FieldType {
+  const precision = Math.max(value.integerDigits + value.scale, 1);
+  const key = precision * 64 + value.scale;
+  let type = decimalTypes.get(key);
+  if (type === undefined) {
+    type = fieldTypes.decimal(precision, value.scale);
+    decimalTypes.set(key, type);
+  }
+  return type;
+}
+
+/** Returns undefined if a literal cannot be decoded. The statement then bypasses the cache. */
+export function literalValues(normalizer: Normalizer): LiteralValues | undefined {
+  const { count, kinds } = normalizer;
+  const types = new Array<FieldType>(count);
+  const values = new Array<Datum>(count);
+  for (let slot = 0; slot < count; slot++) {
+    const value = normalizer.value(slot);
+    if (value === undefined) return undefined;
+    const kind = kinds[slot];
+    if (kind === SLOT.integer) types[slot] = BIGINT;
+    else if (kind === SLOT.bigInteger) types[slot] = UNSIGNED;
+    else if (kind === SLOT.float) types[slot] = DOUBLE;
+    else if (kind === SLOT.string) types[slot] = textType((value as string).length);
+    if (kind === SLOT.decimal) {
+      const decimal = Decimal.parse(value as string);
+      if (decimal === undefined) return undefined;
+      types[slot] = decimalType(decimal);
+      values[slot] = decimal;
+    } else {
+      values[slot] = value;
+    }
+  }
+  return { types, values };
+}

@@ -1,0 +1,194 @@
+/**
+ * The session settings that can affect a plan. Sessions with equal settings share one immutable object, so the plan
+ * caches for text queries and for prepared statements compare settings by identity. Changing a setting gives the
+ * session a different object.
+ *
+ * The planner sees the session only through a `PlanRequest`, which serves values from these settings. Reading any other
+ * session state makes the plan uncacheable, so nothing can affect a cached plan without being part of its key.
+ */
+
+import type {
+  Collation,
+  Datum,
+  FieldType,
+  ResolveOptions,
+  SessionFunctions,
+  SqlMode,
+  TypedValue,
+} from '../../../engine/index.ts';
+import type { TemporaryTables } from '../../schema/temporary/temporary-tables.ts';
+import type { Need } from '../../statement/required-privileges.ts';
+import type { PlanBinding } from '../plan-bindings/plan-binding.ts';
+
+/**
+ * The variables that types, constants, names and access paths may depend on. If one is missing here, statements that
+ * read it are not cached. An unnecessary entry is harmless.
+ */
+const PLAN_VARIABLES = [
+  'sql_mode',
+  'character_set_connection',
+  'collation_connection',
+  'div_precision_increment',
+  'group_concat_max_len',
+  'max_sort_length',
+  'default_week_format',
+  'time_zone',
+  'system_time_zone',
+  'lc_time_names',
+  'sql_auto_is_null',
+  'sql_safe_updates',
+  'big_tables',
+  'end_markers_in_json',
+  'optimizer_switch',
+  'windowing_use_high_precision',
+  'shoal_copied_rows',
+  'shoal_coprocessor',
+  'shoal_disabled_optimizer_rules',
+  'shoal_verify_plans',
+  'tidb_isolation_read_engines',
+] as const;
+
+/** As in MySQL, a prepared statement keeps these, because they determine the types of its results. */
+const FIXED_BY_PREPARE = ['collation_connection', 'div_precision_increment', 'lc_time_names'];
+
+type PreparedOptions = Pick<ResolveOptions, 'timeLocale' | 'divPrecisionIncrement'>;
+
+export interface PlanSettings {
+  /** Unique within the server, for use in string keys. */
+  readonly id: number;
+  readonly database: string | null;
+  /** CLIENT_FOUND_ROWS. */
+  readonly countFoundRows: boolean;
+  readonly sqlMode: SqlMode;
+  readonly collationConnection: Collation;
+  /** The values at PREPARE, if the session has changed one of them since. */
+  readonly prepared?: PreparedOptions | undefined;
+  /** The ids of the sets of plan bindings that are in effect, or 0 for none. */
+  readonly sessionBindings: number;
+  readonly globalBindings: number;
+  /** By lower-case name: the session's values of `PLAN_VARIABLES`. */
+  readonly variables: ReadonlyMap<string, TypedValue>;
+}
+
+/**
+ * The maximum number of distinct settings. Beyond it the pool is cleared, and later sessions share no plans with
+ * earlier ones.
+ */
+const MAX_SETTINGS = 4096;
+
+/** The inputs from which a session's settings are built. */
+export type SettingsSource = Omit<PlanSettings, 'id' | 'variables'> & {
+  variable(name: string): TypedValue;
+};
+
+/** Interns equal settings across all sessions of a server. */
+export class PlanSettingsPool {
+  readonly #known = new Map<string, PlanSettings>();
+  #lastId = 0;
+
+  get(source: SettingsSource): PlanSettings {
+    const { database, countFoundRows, sqlMode, collationConnection, sessionBindings, globalBindings } = source;
+    const variables = new Map<string, TypedValue>(PLAN_VARIABLES.map((name) => [name, source.variable(name)]));
+    const values = [...variables.values()].map(({ value }) => String(value));
+    const key = JSON.stringify([
+      database,
+      countFoundRows,
+      collationConnection.name,
+      values,
+      source.prepared,
+      sessionBindings,
+      globalBindings,
+    ]);
+    let settings = this.#known.get(key);
+    if (settings === undefined) {
+      settings = {
+        id: ++this.#lastId,
+        database,
+        countFoundRows,
+        sqlMode,
+        collationConnection,
+        sessionBindings,
+        globalBindings,
+        variables,
+        prepared: source.prepared,
+      };
+      if (this.#known.size >= MAX_SETTINGS) this.#known.clear();
+      this.#known.set(key, settings);
+    }
+    return settings;
+  }
+
+  /** Returns the settings for executing a statement that was prepared under `prepared`. */
+  forExecution(current: PlanSettings, prepared: PlanSettings): PlanSettings {
+    const isKept = (name: string): boolean =>
+      current.variables.get(name)?.value === prepared.variables.get(name)?.value;
+    if (FIXED_BY_PREPARE.every(isKept)) return current;
+    return this.get({
+      ...current,
+      collationConnection: prepared.collationConnection,
+      prepared: {
+        timeLocale: String(prepared.variables.get('lc_time_names')?.value),
+        divPrecisionIncrement: Number(prepared.variables.get('div_precision_increment')?.value),
+      },
+      variable: (name) => current.variables.get(name) as TypedValue,
+    });
+  }
+}
+
+/** The session as the planner sees it; made by `requestPlan` for one plan. */
+export interface PlanRequest {
+  readonly currentDatabase: string | null;
+  readonly sqlMode: SqlMode;
+  readonly collationConnection: Collation;
+  readonly prepared?: PreparedOptions | undefined;
+  variable(scope: 'session' | 'global' | undefined, name: string): TypedValue;
+  userVariable(name: string): TypedValue;
+  /** The types of `?` placeholders or extracted literals. A type is undefined if it is unknown, as during PREPARE. */
+  readonly parameterTypes: readonly (FieldType | undefined)[];
+  /** The parameter values of the first execution, if known. */
+  readonly parameterValues?: readonly Datum[] | undefined;
+  /** Receives the type inferred for a placeholder from its use. It may be called several times for one placeholder. */
+  describePlaceholder?(index: number, type: FieldType): void;
+  /** The client counts found rows instead of changed ones (CLIENT_FOUND_ROWS). */
+  readonly countFoundRows: boolean;
+  /** The privileges that the statement requires. The planner fills this list, and the plan keeps it. */
+  readonly needs: Need[];
+  /** Returns the binding for a statement's `bindingText`. Undefined if no bindings are in effect. */
+  readonly findBinding: ((normalizedSql: string) => PlanBinding | undefined) | undefined;
+  /** Returns false once the planner has read something that is not part of the plan cache key. */
+  fitsKey(): boolean;
+  /** Returns the session's temporary tables. The first call creates their storage. */
+  temporaryTables(): Promise<TemporaryTables>;
+}
+
+/** Returns the view of the session that the planner and binder use for one plan. */
+export function requestPlan(
+  settings: PlanSettings,
+  functions: Pick<SessionFunctions, 'systemVariable' | 'userVariable'>,
+  parameterTypes: readonly (FieldType | undefined)[],
+  { temporaryTables, findBinding }: Pick<PlanRequest, 'temporaryTables' | 'findBinding'>,
+): PlanRequest {
+  let readsBeyondKey = false;
+  return {
+    currentDatabase: settings.database,
+    sqlMode: settings.sqlMode,
+    collationConnection: settings.collationConnection,
+    prepared: settings.prepared,
+    countFoundRows: settings.countFoundRows,
+    parameterTypes,
+    needs: [],
+    variable: (scope, name) => {
+      const known = scope === 'global' ? undefined : settings.variables.get(name.toLowerCase());
+      if (known !== undefined) return known;
+      readsBeyondKey = true;
+      return functions.systemVariable(scope, name);
+    },
+    userVariable: (name) => {
+      readsBeyondKey = true;
+      return functions.userVariable(name);
+    },
+    temporaryTables,
+    findBinding: settings.sessionBindings === 0 && settings.globalBindings === 0 ? undefined : findBinding,
+    fitsKey: () => !readsBeyondKey,
+  };
+}

@@ -1,0 +1,73 @@
+/**
+ * The plans of one prepared statement. There can be several, because executions differ in the types and values of their
+ * parameters and in the session's settings.
+ */
+
+import type { Datum, FieldType } from '../../../engine/index.ts';
+import type { BoundParameter } from '../../protocol/mysql/session-port.ts';
+import type { ExecutablePlan } from '../../statement/statement-context.ts';
+import { MAX_PLANS_FOR_VALUES, MAX_PLANS_PER_TEXT } from './limits.ts';
+import type { PlanSettings } from './plan-settings.ts';
+
+/** A plan and the conditions for which it is valid. The plans of a statement form a list, newest first. */
+export interface PlanFor {
+  readonly plan: ExecutablePlan;
+  readonly schemaVersion: number;
+  readonly settings: PlanSettings;
+  readonly types: readonly FieldType[];
+  readonly older: PlanFor | undefined;
+}
+
+/** The execution for which a plan must be valid. */
+interface Execution extends Pick<PlanFor, 'schemaVersion' | 'settings'> {
+  readonly parameters: readonly BoundParameter[];
+  readonly values: readonly Datum[];
+}
+
+export function knownPlan(
+  newest: PlanFor | undefined,
+  { schemaVersion, settings, parameters, values }: Execution,
+): ExecutablePlan | undefined {
+  let forOtherValues: ExecutablePlan | undefined;
+  let count = 0;
+  for (let known = newest; known !== undefined; known = known.older) {
+    if (known.schemaVersion !== schemaVersion || known.settings !== settings) continue;
+    if (!hasTypes(parameters, known.types)) continue;
+    const { plan } = known;
+    if (plan.fits === undefined || plan.fits(values)) return plan;
+    if (plan.isOutdated?.() === true) continue;
+    forOtherValues ??= plan;
+    count++;
+  }
+  return count >= MAX_PLANS_FOR_VALUES ? forOtherValues : undefined;
+}
+
+function hasTypes(parameters: readonly BoundParameter[], types: readonly FieldType[]): boolean {
+  for (let i = 0; i < parameters.length; i++) {
+    const { type } = parameters[i] as BoundParameter;
+    if (type !== types[i] && !isSameType(type, types[i])) return false;
+  }
+  return true;
+}
+
+/** Most types are interned. Those of decimals and user variables are new objects in every execution. */
+function isSameType(left: FieldType, right: FieldType | undefined): boolean {
+  if (right === undefined || left.name !== right.name || left.length !== right.length) return false;
+  const fields = Object.keys({ ...left, ...right }) as (keyof FieldType)[];
+  return fields.every((field) => left[field] === right[field]);
+}
+
+/** Returns the list with a new plan, and without the plans that can no longer be used. */
+export function withPlan(newest: PlanFor | undefined, made: Omit<PlanFor, 'older'>): PlanFor {
+  const kept: PlanFor[] = [];
+  for (let known = newest; known !== undefined && kept.length < MAX_PLANS_PER_TEXT - 1; known = known.older) {
+    if (known.schemaVersion === made.schemaVersion && known.plan.isOutdated?.() !== true) kept.push(known);
+  }
+  return { ...made, older: kept.reduceRight<PlanFor | undefined>((older, known) => ({ ...known, older }), undefined) };
+}
+
+export function countPlans(newest: PlanFor | undefined): number {
+  let count = 0;
+  for (let known = newest; known !== undefined; known = known.older) count++;
+  return count;
+}

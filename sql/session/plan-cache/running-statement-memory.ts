@@ -1,0 +1,50 @@
+/** Bounds the server-wide memory of the ASTs and plans of large statements while they run. */
+
+import { type Host, type ValueOrPromise, withFinally } from '../../../base/index.ts';
+import type { TypedValue } from '../../../engine/index.ts';
+import { requireHeap } from '../../statement/heap-headroom.ts';
+import { MemoryAccount } from '../../statement/memory-account.ts';
+
+/** Smaller statements are not counted, because they use little memory even across all connections. */
+const COUNTED_BYTES = 1 << 20;
+
+/** A text is held as received, as literals with two bytes per character, and as column names. */
+const TEXT_COPIES = 5;
+
+/** The share of a statement's memory that is allocated after parsing. */
+const PLAN_SHARE = 1 / 2;
+
+export class RunningStatementMemory {
+  readonly #account: MemoryAccount;
+  readonly #host: Host;
+
+  constructor(limitBytes: number, host: Host) {
+    this.#host = host;
+    this.#account = new MemoryAccount(limitBytes);
+  }
+
+  /** The limit for all statements together, and therefore for a single one. */
+  get limitBytes(): number {
+    return this.#account.limitBytes;
+  }
+
+  /** Checks the free heap before a text of this size is parsed. Throws error 1037. */
+  admit(textBytes: number): void {
+    if (textBytes * TEXT_COPIES >= COUNTED_BYTES) requireHeap(this.#host, textBytes * TEXT_COPIES);
+  }
+
+  /** Like `admit`, for the parameters of an execution, of which one copy already exists. */
+  admitValues(parameters: readonly TypedValue[]): void {
+    let characters = 0;
+    for (const { value } of parameters) if (typeof value === 'string') characters += value.length;
+    if (characters >= COUNTED_BYTES) requireHeap(this.#host, 2 * characters);
+  }
+
+  /** Charges the memory while `run` executes. Throws error 1037 if the running statements leave too little. */
+  hold<T>(memoryBytes: number, run: () => ValueOrPromise<T>): ValueOrPromise<T> {
+    if (memoryBytes < COUNTED_BYTES) return run();
+    requireHeap(this.#host, memoryBytes * PLAN_SHARE);
+    this.#account.consume(memoryBytes);
+    return withFinally(run, () => this.#account.release(memoryBytes));
+  }
+}

@@ -1,0 +1,132 @@
+/**
+ * The server side of one binlog dump connection. It tracks the client's position for the process list and error
+ * messages, and can stop the dump.
+ */
+
+import { SqlError, sqlErrors } from '../../../engine/index.ts';
+import type { BinaryLog, DumpClient, DumpRequest, LogPosition } from '../../statement/binary-log.ts';
+
+/** Offsets of the event fields that this class reads. */
+const TYPE_AT = 4;
+const END_AT = 13;
+const HEADER_BYTES = 19;
+const ROTATE = 4;
+const ROTATE_NAME_AT = HEADER_BYTES + 8;
+const CHECKSUM_BYTES = 4;
+
+const TAKEN_OVER = 'A replica with the same server_uuid/server_id as this replica has connected to the source';
+
+export class LogReader implements DumpClient {
+  readonly #client: DumpClient;
+  readonly #request: DumpRequest;
+  #wake: (() => void) | undefined;
+  /** Aborts a wait for a slow client. */
+  #giveUp: (() => void) | undefined;
+  #end: 'killed' | 'taken over' | undefined;
+  #firstFile: string | undefined;
+  #file = '';
+  #position = 0;
+  /** The commit time of the last event sent, in Unix seconds. */
+  seconds = 0;
+
+  constructor(client: DumpClient, request: DumpRequest) {
+    this.#client = client;
+    this.#request = request;
+  }
+
+  /** Streams the log until the client disconnects, the log ends or `stop` is called. Throws SqlError 1236. */
+  async read(log: BinaryLog): Promise<void> {
+    try {
+      await log.dump(this.#request, this);
+    } catch (error) {
+      throw error instanceof SqlError && error.errno === 1236 ? this.#error(error.message) : error;
+    }
+    if (this.#end === 'taken over') throw this.#error(TAKEN_OVER);
+  }
+
+  /** Builds error 1236. If events have been sent, the message includes the position. */
+  #error(reason: string): SqlError {
+    const place = this.#firstFile === undefined ? '' : `; ${this.#place(this.#firstFile)}.`;
+    return sqlErrors.sourceFatalErrorReadingBinlog(`${reason}${place}`);
+  }
+
+  #place(firstFile: string): string {
+    const last = `'./${this.#file}' at ${this.#position}`;
+    return `the first event '${firstFile}' at ${this.#request.position}, the last event read from ${last}, the last byte read from ${last}`;
+  }
+
+  /** Stops the dump, after KILL or because another client with the same identity has connected. */
+  stop(reason: 'killed' | 'taken over'): void {
+    this.#end ??= reason;
+    this.#giveUp?.();
+    const wake = this.#wake;
+    this.#wake = undefined;
+    wake?.();
+  }
+
+  get place(): LogPosition {
+    return { file: this.#file, position: this.#position };
+  }
+
+  /** Returns whether the client has been sent the whole log. */
+  isAtEnd({ written }: BinaryLog): boolean {
+    return written.file === this.#file && written.position <= this.#position;
+  }
+
+  /** Returns the age of the last event sent, or 0 if the client has caught up. */
+  secondsBehind(binlog: BinaryLog, nowMs: number): number {
+    return this.isAtEnd(binlog) || this.seconds === 0 ? 0 : Math.max(0, Math.floor(nowMs / 1000) - this.seconds);
+  }
+
+  /** Returns the process list state, in MySQL's wording. */
+  stage(binlog: BinaryLog): string {
+    return this.isAtEnd(binlog)
+      ? 'Source has sent all binlog to replica; waiting for more updates'
+      : 'Sending binlog event to replica';
+  }
+
+  // ---- DumpClient -----------------------------------------------------------------------------------------------------
+
+  get isGone(): boolean {
+    return this.#end !== undefined || this.#client.isGone;
+  }
+
+  onGone(wake: () => void): void {
+    if (this.isGone) {
+      wake();
+      return;
+    }
+    this.#wake = wake;
+    this.#client.onGone(() => {
+      const own = this.#wake;
+      this.#wake = undefined;
+      own?.();
+    });
+  }
+
+  /** Sends an event. `stop` ends any wait for the client. */
+  send(event: Uint8Array): Promise<void> | undefined {
+    this.#follow(Buffer.from(event.buffer, event.byteOffset, event.byteLength));
+    const sent = this.#client.send(event);
+    if (sent === undefined) return undefined;
+    return new Promise((resolve, reject) => {
+      this.#giveUp = resolve;
+      sent.then(resolve, reject);
+    });
+  }
+
+  #follow(event: Buffer): void {
+    if (event[TYPE_AT] !== ROTATE) {
+      this.seconds = event.readUInt32LE(0) || this.seconds;
+      this.#position = event.readUInt32LE(END_AT) || this.#position;
+      return;
+    }
+    // Until the first file's format is known, an event has a checksum only if the client asked for CRC32.
+    const { checksum } = this.#request;
+    const hasChecksum = this.#firstFile === undefined ? checksum === 'CRC32' : checksum !== undefined;
+    const end = event.length - (hasChecksum ? CHECKSUM_BYTES : 0);
+    this.#file = event.toString('utf8', ROTATE_NAME_AT, end);
+    this.#position = Number(event.readBigUInt64LE(HEADER_BYTES));
+    this.#firstFile ??= this.#file;
+  }
+}

@@ -1,0 +1,258 @@
+/**
+ * The system variables of the binlog. The GTID sets are read from the log. The settings are one KV record shared by all
+ * binlog writers, which is updated before the variables are.
+ */
+
+import type { Ts } from '../../../base/index.ts';
+import { type Datum, GtidSet, sqlErrors } from '../../../engine/index.ts';
+import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
+import {
+  type BinlogSettings,
+  binlogSettingsKey,
+  DEFAULT_EXPIRY_SECONDS,
+  DEFAULT_SLOT_BYTES,
+  decodeBinlogSettings,
+  encodeBinlogRecord,
+  MARIADB_LOG,
+  TAG_FORMAT,
+} from '../../schema/catalog/binlog-records.ts';
+import { encodeSlot, newSlot, slotKey, slotNames } from '../../schema/catalog/binlog-slots.ts';
+import { SessionKinds } from '../../schema/catalog/interned-settings.ts';
+import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
+import { streamsOf, withMariaDbLog, withStreams } from '../../schema/catalog/side-logs.ts';
+import type { BinaryLog, LogPosition } from '../../statement/binary-log.ts';
+import { requireVariable } from '../variables/variable-definition.ts';
+import type { ComputedVariable, GlobalVariables } from '../variables/variable-store.ts';
+import { parseReplicaSelections } from './selection/selection.ts';
+
+/** Thrown when a statement reads the log's state and must first wait until the log has all earlier commits. */
+export class LogBehind extends Error {
+  override readonly name = 'LogBehind';
+  readonly ready: Promise<unknown>;
+
+  constructor(ready: Promise<unknown>) {
+    super('the binlog has not caught up yet');
+    this.ready = ready;
+  }
+}
+
+/** The variables whose value requires the log to be up to date. */
+export const LOG_SETS: ReadonlySet<string> = new Set(['gtid_executed', 'gtid_purged']);
+
+/** Returns the variables that are constant while the server runs. `directory` ends in a slash. */
+export function fixedLogVariables(binlog: BinaryLog | undefined, directory: Datum): [string, Datum][] {
+  if (binlog === undefined) return [['log_bin', 0]];
+  return [
+    ['log_bin', 1],
+    ['log_bin_basename', `${directory ?? ''}binlog/binlog`],
+    ['log_bin_index', `${directory ?? ''}binlog/binlog.index`],
+  ];
+}
+
+export function computedLogVariables(binlog: BinaryLog | undefined): ReadonlyMap<string, ComputedVariable> {
+  if (binlog === undefined) return new Map();
+  return new Map([
+    ['gtid_executed', () => binlog.written.executed.toString()],
+    ['gtid_purged', () => binlog.written.purged.toString()],
+  ]);
+}
+
+/** Settings that are fixed in Shoal. Binlog clients query them and rely on the result. */
+const FACTS: ReadonlyMap<string, Datum> = new Map<string, Datum>([
+  ['binlog_format', 'ROW'],
+  ['binlog_row_value_options', ''],
+  ['binlog_transaction_compression', 0],
+  ['enforce_gtid_consistency', 'ON'],
+  ['gtid_mode', 'ON'],
+]);
+
+/** Returns whether the value conflicts with a fixed setting, in which case SET has no effect. */
+export function contradictsLog(binlog: BinaryLog | undefined, name: string, value: Datum): boolean {
+  const fact = binlog === undefined ? undefined : FACTS.get(name);
+  return fact !== undefined && fact !== (typeof value === 'string' ? value.toUpperCase() : value);
+}
+
+/** Maps system variables to and from the fields of the settings record. */
+const SETTINGS: Readonly<
+  Record<
+    string,
+    {
+      readonly of: (settings: BinlogSettings) => Datum;
+      readonly as: (value: Datum) => Partial<BinlogSettings>;
+    }
+  >
+> = {
+  server_id: { of: ({ serverId }) => serverId, as: (value) => ({ serverId: Number(value) }) },
+  max_binlog_size: { of: ({ maxFileBytes }) => maxFileBytes, as: (value) => ({ maxFileBytes: Number(value) }) },
+  binlog_row_metadata: {
+    of: ({ rowMetadata }) => rowMetadata.toUpperCase(),
+    as: (value) => ({ rowMetadata: value === 'MINIMAL' ? 'minimal' : 'full' }),
+  },
+  binlog_expire_logs_seconds: {
+    of: ({ expireSeconds }) => expireSeconds ?? DEFAULT_EXPIRY_SECONDS,
+    as: (value) => ({ expireSeconds: Number(value) }),
+  },
+  binlog_expire_logs_auto_purge: {
+    of: ({ keepsExpired }) => (keepsExpired === true ? 0 : 1),
+    as: (value) => ({ keepsExpired: Number(value) === 0 }),
+  },
+  binlog_slots: {
+    of: ({ slots }) => slots ?? '',
+    as: (value) => ({ slots: requireSlots(value).join() }),
+  },
+  binlog_replica_selections: {
+    of: ({ replicaSelections }) => replicaSelections ?? '',
+    as: (value) => ({ replicaSelections: requireSelections(String(value ?? '')) }),
+  },
+  binlog_streams: {
+    of: (settings) => streamsOf(settings).length,
+    as: () => ({}),
+  },
+  binlog_mariadb: {
+    of: ({ sides = [] }) => (sides.some(({ name }) => name === MARIADB_LOG) ? 1 : 0),
+    as: () => ({}),
+  },
+  binlog_slot_max_bytes: {
+    of: ({ slotMaxBytes }) => slotMaxBytes ?? DEFAULT_SLOT_BYTES,
+    as: (value) => ({ slotMaxBytes: Number(value) }),
+  },
+};
+
+function changeSlots(
+  transaction: Transaction,
+  before: readonly string[],
+  after: readonly string[],
+  end: LogPosition,
+): void {
+  for (const name of before) if (!after.includes(name)) transaction.delete(slotKey(name));
+  for (const name of after) if (!before.includes(name)) transaction.put(slotKey(name), encodeSlot(newSlot(end)));
+}
+
+function requireSlots(value: Datum | undefined): readonly string[] {
+  const names = slotNames(String(value ?? ''));
+  if (names === undefined) throw sqlErrors.wrongValueForVariable('binlog_slots', String(value));
+  return names;
+}
+
+function requireSelections(text: string): string {
+  if (parseReplicaSelections(text) === undefined)
+    throw sqlErrors.wrongValueForVariable('binlog_replica_selections', text);
+  return text;
+}
+
+export class LogSettings {
+  readonly #storage: Storage;
+  readonly #globals: GlobalVariables;
+  readonly #binlog: BinaryLog;
+  /** The interned session settings that are logged with transactions. */
+  readonly kinds: SessionKinds;
+  /** The names of the side logs. */
+  sides: readonly string[] = [];
+
+  private constructor(storage: Storage, globals: GlobalVariables, binlog: BinaryLog) {
+    this.#storage = storage;
+    this.#globals = globals;
+    this.#binlog = binlog;
+    this.kinds = new SessionKinds(storage);
+  }
+
+  static async open(storage: Storage, globals: GlobalVariables, binlog: BinaryLog): Promise<LogSettings> {
+    const settings = new LogSettings(storage, globals, binlog);
+    await settings.refresh();
+    return settings;
+  }
+
+  /** Loads settings that other gateways have changed. */
+  async refresh(): Promise<void> {
+    const record = await this.#storage.getLatest(binlogSettingsKey);
+    if (record !== undefined) this.#apply(decodeBinlogSettings(record));
+  }
+
+  #apply(settings: BinlogSettings): void {
+    this.kinds.eventFormat = settings.eventFormat ?? 1;
+    this.sides = (settings.sides ?? []).map(({ name }) => name);
+    for (const [name, { of }] of Object.entries(SETTINGS)) this.#globals.set(requireVariable(name), of(settings));
+  }
+
+  /** False while a gateway or a binlog node of an earlier version could not read tagged GTIDs. */
+  get allowsTags(): boolean {
+    return this.#binlog.written.file === '' || this.kinds.eventFormat >= TAG_FORMAT;
+  }
+
+  /** Throws 1235 unless `allowsTags` is true. */
+  requireTags(): void {
+    if (!this.allowsTags) throw sqlErrors.notSupportedYet('tagged GTIDs before the upgrade is finished');
+  }
+
+  /** Handles SET GLOBAL. Returns false if the variable is not a binlog setting. Throws 1231 for an invalid GTID set. */
+  async set(name: string, value: Datum): Promise<boolean> {
+    if (name === 'gtid_purged') {
+      await this.#adopt(String(value ?? ''));
+      return true;
+    }
+    if (name === 'binlog_streams' || name === 'binlog_mariadb') return this.#changeSides(name, Number(value));
+    const setting = SETTINGS[name];
+    if (setting === undefined) return false;
+    const end = name === 'binlog_slots' ? await this.#binlog.status() : undefined;
+    return this.#change((settings) => ({ ...settings, ...setting.as(value) }), end);
+  }
+
+  /**
+   * Adds a dump's GTIDs to gtid_purged. GTIDs that the log already has are ignored, so that a dump can be loaded into
+   * its own source.
+   */
+  async #adopt(text: string): Promise<void> {
+    const gtids = GtidSet.parse(text.replace(/^\s*\+/, ''));
+    if (gtids === undefined) throw sqlErrors.wrongValueForVariable('gtid_purged', text);
+    if (gtids.hasTags) this.requireTags();
+    const added = gtids.minus((await this.#binlog.status()).executed);
+    if (added.isEmpty) return;
+    await this.#change((settings) => {
+      const before = GtidSet.parse(settings.adopted ?? '') ?? GtidSet.empty;
+      return { ...settings, adopted: before.union(added).toString() };
+    });
+  }
+
+  /** Changes the side logs. New ones start at this transaction's start timestamp. */
+  async #changeSides(name: string, value: number): Promise<boolean> {
+    const { serverUuid: uuid } = this.#binlog;
+    let executed = GtidSet.empty;
+    return this.#change(
+      (settings, after) => {
+        const place = { uuid, after, executed };
+        return name === 'binlog_streams'
+          ? withStreams(settings, place, value)
+          : withMariaDbLog(settings, place, value === 1);
+      },
+      undefined,
+      async (after) => {
+        ({ executed } = await this.#binlog.status(after));
+      },
+    );
+  }
+
+  /**
+   * Updates the settings record, and returns false if no log has started. If `end` is given, slots are created at that
+   * position or dropped to match the settings.
+   */
+  async #change(
+    change: (settings: BinlogSettings, after: Ts) => BinlogSettings,
+    end?: LogPosition,
+    prepare?: (after: Ts) => Promise<void>,
+  ): Promise<boolean> {
+    let hasBegun = false;
+    await inTransaction(this.#storage, async (transaction) => {
+      const record = await transaction.get(binlogSettingsKey);
+      if (record === undefined) return;
+      hasBegun = true;
+      const before = decodeBinlogSettings(record);
+      await prepare?.(transaction.startTs);
+      const settings = change(before, transaction.startTs);
+      transaction.put(binlogSettingsKey, encodeBinlogRecord(settings));
+      if (end !== undefined) changeSlots(transaction, requireSlots(before.slots), requireSlots(settings.slots), end);
+      this.#apply(settings);
+    });
+    this.#storage.notices?.publish('settings');
+    return hasBegun;
+  }
+}

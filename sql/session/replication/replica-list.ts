@@ -1,0 +1,63 @@
+/**
+ * Tracks this server's binlog clients: those that have registered (SHOW REPLICAS), and at most one reader per replica
+ * identity.
+ */
+
+import type { ReplicaRegistration } from '../../protocol/mysql/session-port.ts';
+import type { LogReader } from './binlog-reader.ts';
+
+export interface RegisteredReplica extends ReplicaRegistration {
+  /** Empty if the client did not send one. */
+  readonly uuid: string;
+}
+
+/** A replica is identified by its UUID or, without one, by its server id. */
+export type ReplicaIdentity = Pick<RegisteredReplica, 'uuid' | 'serverId'>;
+
+export interface Reading extends ReplicaIdentity {
+  readonly reader: LogReader;
+}
+
+export class ReplicaList {
+  readonly #registered = new Map<number, RegisteredReplica>();
+  readonly #reading = new Map<number, Reading>();
+
+  register(connectionId: number, replica: RegisteredReplica): void {
+    this.#registered.set(connectionId, replica);
+  }
+
+  registered(): readonly RegisteredReplica[] {
+    return [...this.#registered.values()];
+  }
+
+  /**
+   * Registers a reader and stops any older one of the same replica, whose lost connection may not have been noticed
+   * yet.
+   */
+  startReading(connectionId: number, reading: Reading): void {
+    this.moved(reading);
+    this.#reading.set(connectionId, reading);
+  }
+
+  /** Stops the replica's readers, because it has reconnected here or on another gateway. */
+  moved(replica: ReplicaIdentity): void {
+    for (const other of this.#reading.values()) if (isSame(other, replica)) other.reader.stop('taken over');
+  }
+
+  /** By connection id. */
+  get reading(): ReadonlyMap<number, Reading> {
+    return this.#reading;
+  }
+
+  /** Removes a connection that has closed or stopped reading. */
+  leave(connectionId: number): void {
+    this.#registered.delete(connectionId);
+    this.#reading.delete(connectionId);
+  }
+}
+
+/** Clients with neither a UUID nor a server id, such as mysqlbinlog, never count as the same. */
+function isSame(left: ReplicaIdentity, right: ReplicaIdentity): boolean {
+  if (left.uuid !== '' || right.uuid !== '') return left.uuid === right.uuid;
+  return left.serverId !== 0 && left.serverId === right.serverId;
+}

@@ -1,0 +1,194 @@
+/**
+ * Cuts a logged statement down to a selection. A statement that lists several objects or accounts keeps the selected
+ * ones. One that ties a selected object to another, such as a rename across the boundary, cannot be cut and is an error.
+ */
+
+import { type SqlMode, sqlErrors } from '../../../../engine/index.ts';
+import {
+  type AccountName,
+  type AlterTableAction,
+  ListEditor,
+  type PrivilegeLevel,
+  type RoleSelection,
+  type TableConstraint,
+  type TableName,
+} from '../../../../parser/index.ts';
+import { type Selection, selectsAccount, selectsDatabase, selectsObject, selectsPrivileges } from './selection.ts';
+
+export interface StatementOrigin {
+  /** The default database of the session that ran the statement. */
+  readonly database: string;
+  /** The account that CURRENT_USER stands for, as USER@HOST. */
+  readonly invoker: string | undefined;
+  readonly sqlMode: SqlMode;
+  /** The receiver has the excluded objects, so it must not drop a database that contains one. */
+  readonly protectsExcluded?: boolean;
+}
+
+/** Returns the selected part of a UTF-8 statement: `text` itself for all of it, or undefined for none. Throws error 13121. */
+export function selectedText(selection: Selection, text: Buffer, origin: StatementOrigin): Buffer | undefined {
+  const editor = new ListEditor(text, origin.sqlMode);
+  const cutter = new StatementCutter(selection, editor, origin);
+  if (!(cutter.cutObjects() ?? cutter.cutAccounts() ?? true)) return undefined;
+  return editor.isEdited ? editor.toBuffer() : text;
+}
+
+/** A name without a database is in that of `owner`. */
+function beside(owner: TableName, name: TableName): TableName {
+  return { ...name, schema: name.schema ?? owner.schema };
+}
+
+function parentsOf(table: TableName, constraints: readonly TableConstraint[]): readonly TableName[] {
+  return constraints.flatMap((each) => (each.kind === 'foreign-key' ? beside(table, each.references.table) : []));
+}
+
+/** The `cut` methods return whether anything is left of the statement, or undefined if it is not of their kind. */
+class StatementCutter {
+  readonly #selection: Selection;
+  readonly #editor: ListEditor;
+  readonly #origin: StatementOrigin;
+
+  constructor(selection: Selection, editor: ListEditor, origin: StatementOrigin) {
+    this.#selection = selection;
+    this.#editor = editor;
+    this.#origin = origin;
+  }
+
+  cutObjects(): boolean | undefined {
+    const { statement } = this.#editor;
+    switch (statement.kind) {
+      case 'create-database':
+      case 'alter-database':
+        return selectsDatabase(this.#selection, statement.name?.name ?? this.#origin.database);
+      case 'drop-database':
+        return this.#mayDrop(statement.name.name);
+      case 'create-table':
+        return (
+          this.#has(statement.table) && this.#hasAll(statement.table, parentsOf(statement.table, statement.constraints))
+        );
+      case 'create-table-like':
+        return this.#has(statement.table) && this.#hasAll(statement.table, [statement.like]);
+      case 'alter-table':
+        return this.#mayAlter(statement.table, statement.actions);
+      case 'truncate-table':
+      case 'create-index':
+      case 'drop-index':
+        return this.#has(statement.table);
+      case 'drop-table':
+      case 'analyze-table':
+      case 'table-maintenance':
+      case 'flush':
+        return statement.tables.length === 0 || this.#keep(statement.tables);
+      case 'rename-table':
+        return this.#editor.keep(statement.renames, ({ from, to }) => this.#hasAll(from, [to]));
+      case 'create-view':
+        return this.#has(statement.view);
+      case 'drop-view':
+        return this.#keep(statement.views);
+      case 'sequence':
+        return this.#keep(statement.names);
+      case 'create-program': {
+        const { name, definition } = statement;
+        if (definition.kind !== 'trigger') return this.#has(name);
+        return this.#has(beside(definition.table, name)) && this.#has(beside(name, definition.table));
+      }
+      case 'alter-program': {
+        const { name, changes } = statement;
+        return this.#hasAll(name, 'renameTo' in changes && changes.renameTo !== undefined ? [changes.renameTo] : []);
+      }
+      case 'drop-program':
+        return this.#has(statement.name);
+      default:
+        return undefined;
+    }
+  }
+
+  cutAccounts(): boolean | undefined {
+    const editor = this.#editor;
+    const { statement } = editor;
+    switch (statement.kind) {
+      case 'create-user':
+        editor.keep(statement.defaultRoles, (role) => this.#has(role), { keywords: 2, text: ' ' });
+        return editor.keep(statement.users, ({ account }) => this.#has(account));
+      case 'alter-user':
+        this.#cutRoles(statement.defaultRoles);
+        return editor.keep(statement.users, ({ account }) => this.#has(account));
+      case 'set-default-role':
+        this.#cutRoles(statement.roles);
+        return this.#keep(statement.accounts);
+      case 'drop-user':
+      case 'grant-proxy':
+      case 'revoke-proxy':
+        return this.#keep(statement.accounts);
+      case 'rename-user':
+        return editor.keep(statement.renames, ({ from, to }) => this.#hasAll(from, [to]));
+      case 'create-role':
+      case 'drop-role':
+        return this.#keep(statement.roles);
+      case 'set-password':
+        return this.#has(statement.account ?? { kind: 'current-user' });
+      case 'grant':
+        return this.#hasLevel(statement.on) && editor.keep(statement.to, ({ account }) => this.#has(account));
+      case 'revoke':
+        return (statement.on === undefined || this.#hasLevel(statement.on)) && this.#keep(statement.from);
+      case 'grant-roles':
+        return this.#keep(statement.roles) && this.#keep(statement.to);
+      case 'revoke-roles':
+        return this.#keep(statement.roles) && this.#keep(statement.from);
+      default:
+        return undefined;
+    }
+  }
+
+  #nameOf(item: TableName | AccountName): string {
+    if (!('kind' in item)) return `${item.schema?.name ?? this.#origin.database}.${item.name.name}`;
+    return item.kind === 'account' ? `${item.user}@${item.host}` : (this.#origin.invoker ?? '');
+  }
+
+  #has(item: TableName | AccountName): boolean {
+    if ('kind' in item) return selectsAccount(this.#selection, this.#nameOf(item));
+    return selectsObject(this.#selection, {
+      database: item.schema?.name ?? this.#origin.database,
+      name: item.name.name,
+    });
+  }
+
+  /** Returns whether the items are selected. Throws if only some of them are. */
+  #hasAll<Item extends TableName | AccountName>(item: Item, others: readonly Item[]): boolean {
+    const isSelected = this.#has(item);
+    const other = others.find((each) => this.#has(each) !== isSelected);
+    if (other === undefined) return isSelected;
+    const [inside, outside] = isSelected ? [item, other] : [other, item];
+    throw sqlErrors.statementLeavesSelection(this.#nameOf(inside), this.#nameOf(outside));
+  }
+
+  #hasLevel({ schema = this.#origin.database, name }: PrivilegeLevel): boolean {
+    return selectsPrivileges(this.#selection, schema, name);
+  }
+
+  #keep(list: readonly (TableName | AccountName)[]): boolean {
+    return this.#editor.keep(list, (item) => this.#has(item));
+  }
+
+  #cutRoles(roles: RoleSelection | undefined): void {
+    const has = (role: AccountName): boolean => this.#has(role);
+    if (roles?.kind === 'roles') this.#editor.keep(roles.roles, has, { keywords: 0, text: ' NONE ' });
+    else if (roles?.kind === 'all') this.#editor.keep(roles.except, has, { keywords: 1, text: ' ' });
+  }
+
+  #mayAlter(table: TableName, actions: readonly AlterTableAction[]): boolean {
+    const moved = actions.flatMap((action) => {
+      if (action.kind === 'rename-table') return action.to;
+      return action.kind === 'exchange-partition' ? action.table : [];
+    });
+    const constraints = actions.flatMap((action) => (action.kind === 'add-constraint' ? action.constraint : []));
+    return this.#hasAll(table, moved) && this.#hasAll(table, parentsOf(table, constraints));
+  }
+
+  #mayDrop(database: string): boolean {
+    if (!selectsDatabase(this.#selection, database)) return false;
+    const excluded = this.#selection.excluded.find((name) => name.startsWith(`${database}.`));
+    if (excluded === undefined || this.#origin.protectsExcluded !== true) return true;
+    throw sqlErrors.statementLeavesSelection(database, excluded);
+  }
+}

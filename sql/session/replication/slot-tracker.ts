@@ -1,0 +1,107 @@
+/**
+ * Periodically persists the positions of the replication slots whose consumers read the binlog through this gateway.
+ */
+
+import { type Env, PeriodicTask } from '../../../base/index.ts';
+import type { Storage } from '../../../tikv-lite/index.ts';
+import {
+  type BinlogSlot,
+  bytesAfter,
+  decodeSlot,
+  encodeSlot,
+  fileNumber,
+  moveSlot,
+  readSlots,
+  type SlotReader,
+  slotKey,
+} from '../../schema/catalog/binlog-slots.ts';
+import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
+import type { BinaryLog, LogPosition } from '../../statement/binary-log.ts';
+import type { ProcessList } from '../monitoring/process-list.ts';
+import { requireVariable } from '../variables/variable-definition.ts';
+import type { GlobalVariables } from '../variables/variable-store.ts';
+import type { ReplicaList } from './replica-list.ts';
+
+const INTERVAL_MS = 10_000;
+
+interface KeeperContext {
+  readonly env: Env;
+  readonly globals: GlobalVariables;
+  readonly processes: ProcessList;
+  readonly replicas: ReplicaList;
+}
+
+export class SlotTracker {
+  readonly #server: KeeperContext;
+  readonly #storage: Storage;
+  readonly #binlog: BinaryLog;
+  readonly #rounds: PeriodicTask;
+  /** The number of unread bytes of each slot, as of the last round. */
+  behindBytes: ReadonlyMap<string, number> = new Map();
+
+  constructor(server: KeeperContext, storage: Storage, binlog: BinaryLog) {
+    this.#server = server;
+    this.#storage = storage;
+    this.#binlog = binlog;
+    const { timers } = server.env;
+    // A round fails if the store is busy or there is no binlog node. The next round retries.
+    this.#rounds = new PeriodicTask({ timers, intervalMs: INTERVAL_MS, round: () => this.look() });
+  }
+
+  start(): void {
+    this.#rounds.start();
+  }
+
+  async close(): Promise<void> {
+    this.#rounds.close();
+    await this.#rounds.untilIdle();
+  }
+
+  async look(): Promise<void> {
+    const hasSlots = this.#server.globals.get(requireVariable('binlog_slots')) !== '';
+    const slots = new Map(hasSlots ? await readSlots(this.#storage) : []);
+    if (slots.size === 0) {
+      this.behindBytes = new Map();
+      return;
+    }
+    for (const [name, reader] of this.#readers()) {
+      const slot = slots.get(name);
+      if (slot !== undefined) slots.set(name, await this.#move(name, slot, reader));
+    }
+    const files = await this.#binlog.files();
+    this.behindBytes = new Map(Array.from(slots, ([name, slot]) => [name, bytesAfter(slot, files)]));
+  }
+
+  /** Returns, for each account, the reader that is furthest behind. */
+  #readers(): ReadonlyMap<string, SlotReader> {
+    const { processes, replicas } = this.#server;
+    const readers = new Map<string, SlotReader>();
+    for (const [id, { reader }] of replicas.reading) {
+      const user = processes.find(id)?.user;
+      const { place } = reader;
+      if (user === undefined || place.file === '') continue;
+      const other = readers.get(user);
+      if (other === undefined || isInFront(place, other)) readers.set(user, { ...place, seconds: reader.seconds });
+    }
+    return readers;
+  }
+
+  async #move(name: string, slot: BinlogSlot, reader: SlotReader): Promise<BinlogSlot> {
+    const nowMs = this.#server.env.clock.nowMs();
+    if (moveSlot(slot, reader, nowMs) === slot) return slot;
+    let moved = slot;
+    await inTransaction(this.#storage, async (transaction) => {
+      const record = await transaction.get(slotKey(name));
+      // The slot was dropped meanwhile.
+      if (record === undefined) return;
+      moved = moveSlot(decodeSlot(record), reader, nowMs);
+      transaction.put(slotKey(name), encodeSlot(moved));
+    });
+    return moved;
+  }
+}
+
+function isInFront(left: LogPosition, right: LogPosition): boolean {
+  const [one, other] = [fileNumber(left.file), fileNumber(right.file)];
+  return one < other || (one === other && left.position < right.position);
+}

@@ -1,0 +1,241 @@
+/**
+ * Enforces resource groups. It schedules each statement within its group's share of the event loop's time, and handles
+ * runaway queries (those that exceed the group's QUERY_LIMIT). While no group or concurrency limit exists, `isOn` is
+ * false and statements bypass it.
+ */
+
+import { type Env, PeriodicTask, reportIfBug } from '../../../base/index.ts';
+import { sqlErrors } from '../../../engine/index.ts';
+import type { GroupStore, RunawayWatch } from './group-store.ts';
+import { MAX_RUNAWAY_QUERIES } from './limits.ts';
+import { type Demand, partOf, STALE_SECONDS } from './quota-shares.ts';
+import {
+  DEFAULT_GROUP,
+  groupKey,
+  type QueryLimit,
+  type ResourceGroup,
+  type RunawayAction,
+  weightOf,
+} from './resource-group.ts';
+import { Share } from './share.ts';
+import { StatementGate } from './statement-gate.ts';
+
+const QUOTA_MS = 1000;
+const RUNAWAY_LOOK_MS = 50;
+/** The weight of a statement in COOLDOWN, relative to its group's. */
+const COOLED_WEIGHT = 1 / 16;
+
+/** The view of a running statement that query limits need. */
+export interface LimitedProcess {
+  readonly runningMs: number;
+  /** Returns the text with secrets removed. */
+  statementText(): string;
+  statementDigest(): string;
+  /** Charges the statement to another share from now on. */
+  moveTo(share: Share): void;
+  stopRunaway(): void;
+}
+
+export interface RunawayQuery {
+  readonly group: string;
+  readonly atMs: number;
+  readonly match: 'identify' | 'watch';
+  readonly action: RunawayAction;
+  readonly text: string;
+  readonly digest: string;
+}
+
+export interface ResourceControlOptions {
+  readonly env: Env;
+  readonly groups: GroupStore;
+  /** This server's address, which identifies it in shared records. */
+  readonly address: string;
+  /** Other gateways share the same groups. */
+  readonly isShared: boolean;
+}
+
+export class ResourceControl {
+  readonly groups: GroupStore;
+  readonly gate = new StatementGate();
+  isOn = false;
+  /** The recent runaway queries, newest last. */
+  readonly runaways: RunawayQuery[] = [];
+  readonly #options: ResourceControlOptions;
+  readonly #shares = new Map<string, Share>();
+  /** The running statements whose group has a QUERY_LIMIT. */
+  readonly #limited = new Map<LimitedProcess, QueryLimit & { readonly of: ResourceGroup }>();
+  readonly #quotas: PeriodicTask;
+  #looks: PeriodicTask | undefined;
+  readonly #unitsBefore = new Map<string, number>();
+
+  constructor(options: ResourceControlOptions) {
+    const { env, groups } = options;
+    this.#options = options;
+    this.groups = groups;
+    this.#quotas = new PeriodicTask({ timers: env.timers, intervalMs: QUOTA_MS, round: () => this.#shareQuotas() });
+    this.groupsChanged();
+  }
+
+  /** Applies innodb_thread_concurrency. */
+  limitStatements(limit: number): void {
+    this.gate.limit = limit;
+    this.gate.admit();
+    this.groupsChanged();
+  }
+
+  groupsChanged(): void {
+    const wasOn = this.isOn;
+    this.isOn = !this.groups.isEmpty || this.gate.limit > 0;
+    for (const [key, share] of this.#shares)
+      this.#set(share, this.groups.find(key) ?? this.groups.find(DEFAULT_GROUP)!);
+    if (this.isOn && !wasOn && !this.#hasStarted && this.#options.isShared) {
+      this.#hasStarted = true;
+      this.#quotas.start();
+    }
+  }
+
+  #hasStarted = false;
+
+  #set(share: Share, group: ResourceGroup, part = 1): void {
+    share.weight = weightOf(group);
+    share.isBurstable = group.isBurstable;
+    const rate = (group.ruPerSecond ?? Number.POSITIVE_INFINITY) * part;
+    share.bucket.setRate(rate, this.#options.env.clock.monotonicMs());
+  }
+
+  /**
+   * Returns the share that a group's statements are charged to. A dropped or disabled group maps to the default group.
+   */
+  shareOf(name: string): Share {
+    const group = this.groups.find(name);
+    const key = group === undefined || !group.isEnabled ? DEFAULT_GROUP : groupKey(name);
+    let share = this.#shares.get(key);
+    if (share === undefined) {
+      share = new Share(key, 1, this.#options.env.clock);
+      this.#set(share, this.groups.find(key)!);
+      this.#shares.set(key, share);
+    }
+    return share;
+  }
+
+  shares(): readonly Share[] {
+    return [...this.#shares.values()];
+  }
+
+  // ---- runaway statements ---------------------------------------------------------------------------------------------
+
+  /** Registers a starting statement. Throws error 8254 if the watch list rejects it. */
+  begin(groupName: string, process: LimitedProcess): void {
+    const group = this.groups.find(groupName) ?? this.groups.find(DEFAULT_GROUP)!;
+    if (this.groups.watches.length > 0) this.#checkWatched(group, process);
+    const { queryLimit } = group;
+    if (queryLimit === undefined) return;
+    this.#limited.set(process, { ...queryLimit, of: group });
+    if (this.#looks !== undefined) return;
+    const { timers } = this.#options.env;
+    this.#looks = new PeriodicTask({ timers, intervalMs: RUNAWAY_LOOK_MS, round: () => this.#look() });
+    this.#looks.start();
+  }
+
+  end(process: LimitedProcess): void {
+    this.#limited.delete(process);
+  }
+
+  #checkWatched(group: ResourceGroup, process: LimitedProcess): void {
+    const nowMs = this.#options.env.clock.nowMs();
+    const found = this.groups.watches.find(
+      (watch) =>
+        watch.group === groupKey(group.name) &&
+        (watch.endsMs === undefined || watch.endsMs > nowMs) &&
+        watch.text === (watch.watch === 'EXACT' ? process.statementText() : process.statementDigest()),
+    );
+    if (found === undefined) return;
+    this.#remember(group, process, 'watch', found.action);
+    if (found.action === 'KILL') throw sqlErrors.runawayQuarantined();
+    this.#act(found.action, found.switchTo, group, process);
+  }
+
+  #look(): void {
+    if (this.#limited.size === 0) {
+      this.#looks?.close();
+      this.#looks = undefined;
+      return;
+    }
+    for (const [process, limit] of this.#limited) {
+      if (process.runningMs < limit.elapsedMs) continue;
+      this.#limited.delete(process);
+      this.#remember(limit.of, process, 'identify', limit.action);
+      if (limit.watch !== undefined) void this.#watch(limit, process).catch(reportIfBug);
+      this.#act(limit.action, limit.group, limit.of, process);
+    }
+  }
+
+  #act(action: RunawayAction, switchTo: string | undefined, group: ResourceGroup, process: LimitedProcess): void {
+    if (action === 'KILL') process.stopRunaway();
+    else if (action === 'SWITCH_GROUP') process.moveTo(this.shareOf(switchTo ?? DEFAULT_GROUP));
+    else if (action === 'COOLDOWN') {
+      const { name, weight, bucket } = this.shareOf(group.name);
+      process.moveTo(new Share(name, weight * COOLED_WEIGHT, this.#options.env.clock, bucket));
+    }
+  }
+
+  #watch(limit: QueryLimit & { readonly of: ResourceGroup }, process: LimitedProcess): Promise<number> {
+    const { watch = 'EXACT', watchMs, action, group } = limit;
+    const nowMs = this.#options.env.clock.nowMs();
+    const entry: Omit<RunawayWatch, 'id'> = {
+      group: groupKey(limit.of.name),
+      startedMs: nowMs,
+      endsMs: watchMs === undefined ? undefined : nowMs + watchMs,
+      watch,
+      text: watch === 'EXACT' ? process.statementText() : process.statementDigest(),
+      action,
+      switchTo: group,
+      source: this.#options.address,
+    };
+    return this.groups.watch(entry);
+  }
+
+  #remember(group: ResourceGroup, process: LimitedProcess, match: RunawayQuery['match'], action: RunawayAction): void {
+    if (this.runaways.length >= MAX_RUNAWAY_QUERIES) this.runaways.shift();
+    this.runaways.push({
+      group: group.name,
+      atMs: this.#options.env.clock.nowMs(),
+      match,
+      action,
+      text: process.statementText(),
+      digest: process.statementDigest(),
+    });
+  }
+
+  // ---- several gateways -----------------------------------------------------------------------------------------------
+
+  async #shareQuotas(): Promise<void> {
+    const limited = this.groups.all().filter(({ ruPerSecond }) => ruPerSecond !== undefined);
+    const units: Record<string, number> = {};
+    for (const { name } of limited) {
+      const share = this.#shares.get(groupKey(name));
+      if (share === undefined) continue;
+      // If statements are waiting, assume that the demand is twice the usage.
+      const taken = share.units - (this.#unitsBefore.get(share.name) ?? 0);
+      units[share.name] = share.waiting.length > 0 ? taken * 2 + 1 : taken;
+      this.#unitsBefore.set(share.name, share.units);
+    }
+    if (limited.length === 0 || Object.keys(units).length === 0) return;
+    const own: Demand = { atSeconds: Math.floor(this.#options.env.clock.nowMs() / 1000), units };
+    const { address } = this.#options;
+    const demands = await this.groups.exchange(address, own);
+    const others = [...demands].filter(([gateway]) => gateway !== address);
+    const gone = others.filter(([, { atSeconds }]) => atSeconds < own.atSeconds - 4 * STALE_SECONDS);
+    await this.groups.forgetDemands(gone.map(([gateway]) => gateway));
+    for (const group of limited) {
+      const share = this.#shares.get(groupKey(group.name));
+      if (share !== undefined) this.#set(share, group, partOf(share.name, own, [...demands.values()]));
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#looks?.close();
+    this.#quotas.close();
+    await this.#quotas.untilIdle();
+  }
+}

@@ -1,0 +1,121 @@
+/**
+ * A running statement under resource control. It determines the statement's resource group, waits for admission, and
+ * charges the group for its usage.
+ */
+
+import { createHash } from 'node:crypto';
+import { isKilled, type TaskEnv, type ValueOrPromise } from '../../../base/index.ts';
+import { sqlErrors } from '../../../engine/index.ts';
+import { digestText } from '../../../parser/index.ts';
+import { loggedText } from '../monitoring/logs/statement-end.ts';
+import { MAX_THROTTLED_MS, MAX_WAITING_STATEMENTS } from '../resource-groups/limits.ts';
+import { unitsOfCommit, unitsOfRead } from '../resource-groups/request-units.ts';
+import type { LimitedProcess, ResourceControl } from '../resource-groups/resource-control.ts';
+import { mayChooseGroup } from '../resource-groups/resource-group.ts';
+import type { Share } from '../resource-groups/share.ts';
+import { trimmedText } from './binlog-metadata.ts';
+import type { SessionState } from './session-state.ts';
+
+/** The RESOURCE_GROUP hint is searched for only in this many leading bytes. */
+const HINTED_BYTES = 1024;
+const HINT = /\/\*\+[^*]*\bRESOURCE_GROUP\s*\(\s*`?([^\s`)]+)`?\s*\)/i;
+
+export interface GroupedSession {
+  readonly process: { readonly groupName: string; kill(target: 'query'): void };
+  readonly state: SessionState;
+  readonly env: TaskEnv;
+  readonly transaction: { readonly inTransaction: boolean; readonly writtenBytes: number };
+  readonly access: { holdsGlobally(...anyOf: readonly string[]): boolean };
+  checkKilled(): void;
+}
+
+export class GroupedStatement implements LimitedProcess {
+  readonly #session: GroupedSession;
+  readonly #resources: ResourceControl;
+  readonly #text: Buffer;
+  readonly groupName: string;
+  share: Share;
+  /** The statement was killed as a runaway query. */
+  isRunaway = false;
+  isWaiting = false;
+  #startedMs = 0;
+  readonly #writtenBefore: number;
+  #leaveGate: (() => void) | undefined;
+
+  constructor(session: GroupedSession, resources: ResourceControl, text: Buffer) {
+    this.#session = session;
+    this.#resources = resources;
+    this.#text = text;
+    this.#writtenBefore = session.transaction.writtenBytes;
+    const hint = HINT.exec(text.toString('latin1', 0, HINTED_BYTES))?.[1];
+    const isHinted = hint !== undefined && resources.groups.find(hint) !== undefined && mayChooseGroup(session.access);
+    this.groupName = isHinted ? hint : session.process.groupName;
+    this.share = resources.shareOf(this.groupName);
+  }
+
+  run(work: () => ValueOrPromise<void>): ValueOrPromise<void> {
+    this.#resources.begin(this.groupName, this);
+    this.isWaiting = true;
+    const begin = (): ValueOrPromise<void> => {
+      this.isWaiting = false;
+      this.#startedMs = this.#session.env.clock.monotonicMs();
+      this.#session.checkKilled();
+      return work();
+    };
+    const { gate } = this.#resources;
+    const start = (): ValueOrPromise<void> => this.#start(begin);
+    if (gate.limit === 0) return start();
+    const { transaction, access } = this.#session;
+    const passes = transaction.inTransaction || access.holdsGlobally('CONNECTION_ADMIN', 'SUPER');
+    return gate.enter(passes, start, (leave) => {
+      this.#leaveGate = leave;
+    });
+  }
+
+  /** Ends the wait for admission after KILL. */
+  interrupt(): void {
+    if (this.isWaiting) this.#leaveGate?.();
+  }
+
+  /** Throws 8252 if the group is far beyond its quota, and 1226 if too many of its statements wait. */
+  #start(begin: () => ValueOrPromise<void>): ValueOrPromise<void> {
+    const { share } = this;
+    if (!share.isBurstable && share.throttledForMs() > MAX_THROTTLED_MS) throw sqlErrors.resourceGroupThrottled();
+    if (share.waiting.length >= MAX_WAITING_STATEMENTS) {
+      throw sqlErrors.userLimitReached(share.name, 'waiting_statements', share.waiting.length);
+    }
+    return this.#session.env.timers.scheduler.startInGroup(share, () => isKilled(this.#session), begin);
+  }
+
+  end({ bytesExamined }: { readonly bytesExamined: number }): void {
+    this.#session.env.timers.scheduler.charge(this.share);
+    const writtenBytes = this.#session.transaction.writtenBytes - this.#writtenBefore;
+    this.share.take(unitsOfRead(bytesExamined) + unitsOfCommit(writtenBytes));
+    this.#resources.end(this);
+  }
+
+  // ---- LimitedProcess -------------------------------------------------------------------------------------------------
+
+  /** The running time, excluding the wait for admission. */
+  get runningMs(): number {
+    return this.isWaiting ? 0 : this.#session.env.clock.monotonicMs() - this.#startedMs;
+  }
+
+  statementText(): string {
+    return loggedText(trimmedText(this.#text), this.#session.state);
+  }
+
+  statementDigest(): string {
+    const { sqlMode } = this.#session.state;
+    return createHash('sha256').update(digestText(this.#text, sqlMode)).digest('hex');
+  }
+
+  moveTo(share: Share): void {
+    this.share = share;
+  }
+
+  stopRunaway(): void {
+    this.isRunaway = true;
+    this.#session.process.kill('query');
+  }
+}

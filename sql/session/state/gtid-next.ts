@@ -1,0 +1,93 @@
+/**
+ * The state of GTID_NEXT, with which a transaction from another server keeps its original GTID. A transaction whose
+ * GTID is already in the binlog is skipped. The client must set the variable again after each transaction.
+ */
+
+import { automaticGtidTag, isTaggedSource, parseGtid, sqlErrors } from '../../../engine/index.ts';
+import type { StatementAccess } from '../../statement/statement-access.ts';
+import { requireVariable } from '../variables/variable-definition.ts';
+import type { ServerContext } from './server-context.ts';
+
+const GTID_MODE = requireVariable('gtid_mode');
+
+/** `known` means that the GTID was already executed, and `spent` that its transaction has ended. */
+type State = 'automatic' | 'owned' | 'known' | 'spent';
+
+interface GtidSession {
+  readonly server: Pick<ServerContext, 'binlog' | 'globals' | 'logSettings' | 'recentGtids'>;
+  readonly access: Pick<StatementAccess, 'holdsGlobally'>;
+  readonly transaction: { readonly inTransaction: boolean };
+  readonly xa: { readonly isPrepared: boolean };
+}
+
+export class GtidNext {
+  #state: State = 'automatic';
+  #gtid = '';
+
+  /** Whether GTID_NEXT names a GTID, so that statements need special handling. */
+  get isGiven(): boolean {
+    return this.#state !== 'automatic';
+  }
+
+  /** The GTID that the next commit gets. */
+  get owned(): string | undefined {
+    return this.#state === 'owned' ? this.#gtid : undefined;
+  }
+
+  /** Whether statements that make changes should run, instead of being skipped. Throws error 1837. */
+  get admitsChanges(): boolean {
+    if (this.#state === 'spent') throw sqlErrors.gtidNextIsUndefined(this.#gtid);
+    return this.#state !== 'known';
+  }
+
+  /** Sets the variable and returns its normalized value. Throws errors 1766, 1774, 1782, 1790 and 6038. */
+  set(text: string, session: GtidSession): string {
+    if (session.transaction.inTransaction && !session.xa.isPrepared)
+      throw sqlErrors.notSettableInTransaction('gtid_next');
+    if (this.#state === 'owned') {
+      this.#state = 'spent';
+      throw sqlErrors.cannotSetGtidNextWhileOwning(this.#gtid);
+    }
+    const name = text.trim().toUpperCase();
+    if (name === 'ANONYMOUS' && session.server.globals.get(GTID_MODE) === 'ON') {
+      throw sqlErrors.cannotSetGtidNextToAnonymous();
+    }
+    if (name === 'AUTOMATIC' || name === 'ANONYMOUS') {
+      this.#state = 'automatic';
+      return name;
+    }
+    const tag = automaticGtidTag(text);
+    if (tag !== undefined) {
+      checkTagAllowed(session);
+      this.#state = 'automatic';
+      return `AUTOMATIC:${tag}`;
+    }
+    const parsed = parseGtid(text);
+    if (parsed === undefined) throw sqlErrors.malformedGtid(text);
+    const { source, number } = parsed;
+    if (isTaggedSource(source)) checkTagAllowed(session);
+    const gtid = `${source}:${number}`;
+    const isKnown = session.server.recentGtids.has(gtid) || hasLogged(session, source, number);
+    this.#gtid = gtid;
+    this.#state = isKnown ? 'known' : 'owned';
+    return gtid;
+  }
+
+  /** Marks the transaction as ended, whether or not it committed. */
+  end(): void {
+    if (this.isGiven) this.#state = 'spent';
+  }
+
+  reset(): void {
+    this.#state = 'automatic';
+  }
+}
+
+function checkTagAllowed({ access, server }: GtidSession): void {
+  if (!access.holdsGlobally('TRANSACTION_GTID_TAG')) throw sqlErrors.gtidTagDenied();
+  server.logSettings?.requireTags();
+}
+
+function hasLogged({ server }: GtidSession, source: string, number: bigint): boolean {
+  return server.binlog?.written.executed.has(source, number) === true;
+}

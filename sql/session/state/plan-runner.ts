@@ -1,0 +1,374 @@
+/**
+ * Runs a statement's plan. It retries after write conflicts and waits, sends the result to the client, and rolls back
+ * on errors. It stays synchronous as long as the store does and the client keeps reading.
+ */
+
+import { chain, isPromise, type ValueOrPromise, withFinally } from '../../../base/index.ts';
+import {
+  type Batch,
+  type Datum,
+  Limit,
+  SpillableRowBuffer,
+  StatementSuspended,
+  sliceBatch,
+} from '../../../engine/index.ts';
+import { DeadlockError, TransactionError } from '../../../tikv-lite/index.ts';
+import { lockTables } from '../../execution/executor/table-guard.ts';
+import { FIRST_TEMPORARY_ID } from '../../schema/catalog/temporary-ids.ts';
+import {
+  type ExecutablePlan,
+  SchemaMoved,
+  type StatementKind,
+  type StatementOutcome,
+} from '../../statement/statement-context.ts';
+import type { HeldLocks } from './held-locks.ts';
+import { MAX_STATEMENT_ATTEMPTS } from './limits.ts';
+import { drain } from './result-delivery.ts';
+import type { Answer } from './session.ts';
+import type { StatementPlanner } from './statement-planner.ts';
+import { type RunningSession, StatementRun } from './statement-run.ts';
+import type { StatementWaits } from './statement-waits.ts';
+import type { TransactionControl } from './transaction-control.ts';
+import { transactionFailure } from './transaction-errors.ts';
+
+/** A sql_select_limit of at least this means no limit. The default, 2^64 − 1, is not exact as a double. */
+const MAX_SELECT_LIMIT = 2 ** 63;
+
+const STAGES: Readonly<Partial<Record<StatementKind, string>>> = {
+  insert: 'update',
+  update: 'updating',
+  delete: 'updating',
+};
+
+interface PlanningSession extends RunningSession {
+  readonly transaction: TransactionControl;
+  readonly process: { declareEffect(mayCommit: boolean): void };
+  readonly locks: Pick<HeldLocks, 'untilReadable'>;
+  readonly planner: Pick<StatementPlanner, 'schema' | 'locks'>;
+}
+
+export class PlanRunner {
+  readonly #session: PlanningSession;
+  /** The waits of the current statement. */
+  waits: StatementWaits;
+  #keepsWaits = false;
+  #isUntimed = false;
+  /** Whether the last query did a full table scan. */
+  readsWholeTable = false;
+  /** The totals over all plans of the current command. */
+  rowsExamined = 0;
+  bytesExamined = 0;
+  /** The current execution. */
+  #running: StatementRun | undefined;
+
+  constructor(session: PlanningSession, waits: StatementWaits) {
+    this.#session = session;
+    this.waits = waits;
+  }
+
+  /** The innermost statement's state for the process list, in MySQL's wording. */
+  get stage(): string | undefined {
+    if (this.#running === undefined) return undefined;
+    return this.#running.stage ?? this.waits.stage ?? STAGES[this.#running.statementKind];
+  }
+
+  /** Starts a new client command. */
+  begin(): void {
+    this.readsWholeTable = false;
+    this.rowsExamined = 0;
+    this.bytesExamined = 0;
+    this.#keepsWaits = false;
+  }
+
+  /**
+   * Declares the next plan a retry of the same statement, so that completed waits (SLEEP, GET_LOCK) are not repeated.
+   */
+  keepWaits(): void {
+    this.#keepsWaits = true;
+  }
+
+  /** Exempts the next plan from max_execution_time. */
+  ignoreTimeLimit(): void {
+    this.#isUntimed = true;
+  }
+
+  /** Throws error 1317 if the statement or its connection was killed, and 3024 if the running plan has timed out. */
+  checkInterrupted(): void {
+    if (this.#running === undefined) this.#session.checkKilled();
+    else this.#running.checkInterrupted();
+  }
+
+  /**
+   * Checks privileges and runs the plan. Throws SqlError, or SchemaMoved if the statement must be replanned, in which
+   * case nothing was changed or sent.
+   */
+  run(
+    plan: ExecutablePlan,
+    parameters: readonly Datum[],
+    kind: StatementKind,
+    ignore: boolean,
+    answer: Answer,
+  ): ValueOrPromise<void> {
+    this.#session.access.check(plan.needs);
+    // The writes of an open transaction would be rolled back anyway if its client left.
+    const writes = (plan.isWrite && kind !== 'select') || (plan.lockedTables?.length ?? 0) > 0;
+    this.#session.process.declareEffect(answer.more || (writes && this.#session.transaction.isAutocommit));
+    const wait = this.#session.locks.untilReadable(plan.readTables);
+    if (wait !== undefined) return this.#runAfter(wait, () => this.run(plan, parameters, kind, ignore, answer));
+    const { state, transaction } = this.#session;
+    const outer = this.#running;
+    const deadlineMs = this.#isUntimed || outer !== undefined ? 0 : this.#deadlineMs(plan, kind);
+    this.#isUntimed = false;
+    const limitMs = plan.isOneRow === true ? 0 : deadlineMs;
+    const run = new StatementRun(this.#session, parameters, kind, ignore, limitMs, outer);
+    run.namedTables = plan.namedTables;
+    run.lockedTables = plan.lockedTables;
+    const { selectLimit } = state;
+    const isInProgram = (this.#session.programs?.running.length ?? 0) > 0;
+    if (selectLimit < MAX_SELECT_LIMIT && kind === 'select' && plan.hasLimit !== true && !isInProgram) {
+      run.selectLimit = selectLimit;
+    }
+    if (outer !== undefined) return this.#runInner(plan, run, answer);
+    this.readsWholeTable = plan.readsWholeTable === true && !isInProgram;
+    if (this.#keepsWaits) this.waits.restart();
+    else this.waits.clear(deadlineMs);
+    this.#keepsWaits = false;
+    state.keepUserVariables();
+    transaction.startStatement(plan, answer.isExpression);
+    const { tracer } = this.#session.env;
+    if (tracer === undefined) return this.#runToEnd(plan, run, answer);
+    return tracer.span('execute', {}, () => this.#runToEnd(plan, run, answer));
+  }
+
+  /** Runs the plan after a wait, unless the schema has changed meanwhile. */
+  async #runAfter(wait: Promise<void>, run: () => ValueOrPromise<void>): Promise<void> {
+    const { planner } = this.#session;
+    const { version } = planner.schema();
+    await wait;
+    if (planner.schema().version !== version) throw new SchemaMoved();
+    await run();
+  }
+
+  /** Runs a nested statement, with its own waits and its own rollback point. */
+  #runInner(plan: ExecutablePlan, run: StatementRun, answer: Answer): ValueOrPromise<void> {
+    const { transaction, state } = this.#session;
+    const { waits } = this;
+    const variables = state.enterInner();
+    this.waits = waits.inner();
+    transaction.enterStatement();
+    return withFinally(
+      () => {
+        transaction.startStatement(plan, answer.isExpression);
+        return this.#runToEnd(plan, run, answer);
+      },
+      () => {
+        transaction.leaveStatement();
+        this.waits = waits;
+        state.leaveInner(variables);
+      },
+    );
+  }
+
+  #runToEnd(plan: ExecutablePlan, run: StatementRun, answer: Answer): ValueOrPromise<void> {
+    const outer = this.#running;
+    this.#running = run;
+    try {
+      const done = this.#attempt(plan, run, answer, 1);
+      if (isPromise(done)) return done.finally(() => this.#end(plan, run, outer));
+      this.#end(plan, run, outer);
+      return done;
+    } catch (error) {
+      this.#end(plan, run, outer);
+      throw error;
+    }
+  }
+
+  #end(plan: ExecutablePlan, run: StatementRun, outer: StatementRun | undefined): void {
+    this.#session.state.isLastPlanFromBinding = plan.isFromBinding === true;
+    this.#running = outer;
+    const counter = outer ?? this;
+    counter.rowsExamined += run.rowsExamined;
+    counter.bytesExamined += run.bytesExamined;
+    run.releaseMemory();
+  }
+
+  #deadlineMs(plan: ExecutablePlan, kind: StatementKind): number {
+    if (kind !== 'select') return 0;
+    const limitMs = plan.maxExecutionTimeMs ?? this.#session.state.maxExecutionMs;
+    return limitMs === 0 ? 0 : this.#session.env.clock.monotonicMs() + limitMs;
+  }
+
+  #attempt(plan: ExecutablePlan, run: StatementRun, answer: Answer, attempt: number): ValueOrPromise<void> {
+    try {
+      run.checkInterrupted();
+      const guarded = this.#session.transaction.locksReads ? this.#lockReadTables(plan, run) : undefined;
+      const outcome = isPromise(guarded)
+        ? guarded.then(() => this.#execute(plan, run, answer))
+        : this.#execute(plan, run, answer);
+      const done = isPromise(outcome)
+        ? outcome.then((ready) => this.#deliver(plan, run, ready, answer))
+        : this.#deliver(plan, run, outcome, answer);
+      return isPromise(done) ? done.catch((error: unknown) => this.#recover(error, plan, run, answer, attempt)) : done;
+    } catch (error) {
+      return this.#recover(error, plan, run, answer, attempt);
+    }
+  }
+
+  #execute(plan: ExecutablePlan, run: StatementRun, { writer }: Answer): ValueOrPromise<StatementOutcome> {
+    return this.#session.server.offload?.execute(plan, run, this.#session, writer) ?? plan.execute(run);
+  }
+
+  /** Takes the metadata locks of a query whose plain reads lock rows. A write takes its own. */
+  #lockReadTables(plan: ExecutablePlan, run: StatementRun): ValueOrPromise<void> {
+    const ids = plan.locksReads === undefined ? [...(plan.namedTables ?? plan.readTables ?? [])] : [];
+    const tables = new Map(ids.filter((id) => id < FIRST_TEMPORARY_ID).map((id) => [id, 'read'] as const));
+    if (tables.size === 0) return undefined;
+    return chain(this.#session.transaction.lockable(), (transaction) => {
+      const wait = lockTables(this.#session.planner.locks.metadataLocks, tables, transaction, run);
+      return isPromise(wait) ? wait.then(() => this.#lockReadTables(plan, run)) : undefined;
+    });
+  }
+
+  #deliver(plan: ExecutablePlan, run: StatementRun, outcome: StatementOutcome, answer: Answer): ValueOrPromise<void> {
+    if (outcome.kind === 'ok') {
+      const finished = this.#session.transaction.finishStatement();
+      if (isPromise(finished)) return finished.then(() => this.#deliverOk(outcome, answer));
+      return this.#deliverOk(outcome, answer);
+    }
+    if (run.selectLimit !== undefined) {
+      const source = new Limit(outcome.source, { count: run.selectLimit, offset: 0 }, run);
+      return this.#deliverRows(plan, run, { ...outcome, source }, answer);
+    }
+    return this.#deliverRows(plan, run, outcome, answer);
+  }
+
+  #deliverRows(
+    plan: ExecutablePlan,
+    run: StatementRun,
+    outcome: StatementOutcome & { readonly kind: 'rows' },
+    answer: Answer,
+  ): ValueOrPromise<void> {
+    if (plan.isWrite) return this.#deliverLockedRows(run, outcome, answer);
+    const { writer } = answer;
+    const sent = run.sentRows;
+    let seen = 0;
+    const send = (batch: Batch): ValueOrPromise<void> => {
+      const from = Math.min(Math.max(sent - seen, 0), batch.length);
+      seen += batch.length;
+      if (from === batch.length) return undefined;
+      if (!run.hasSentColumns) writer.columns(outcome.columns, answer.more);
+      run.hasSentColumns = true;
+      run.sentRows = seen;
+      return writer.rows(from === 0 ? batch : sliceBatch(batch, from, batch.length));
+    };
+    const rows = drain(outcome.source, send, () => run.yieldIfDue());
+    const finish = (count: number): ValueOrPromise<void> => {
+      if (!run.hasSentColumns) writer.columns(outcome.columns, answer.more);
+      return this.#finishRows(run.foundRows ?? count, answer);
+    };
+    return isPromise(rows) ? rows.then(finish) : finish(rows);
+  }
+
+  #deliverOk(outcome: StatementOutcome & { readonly kind: 'ok' }, answer: Answer): void {
+    this.#session.state.rowCount = outcome.result.affectedRows;
+    answer.writer.ok({ ...outcome.result, warnings: this.#session.state.warningCount }, answer.more);
+  }
+
+  #finishRows(count: number, answer: Answer): ValueOrPromise<void> {
+    this.#session.state.foundRows = count;
+    this.#session.state.rowCount = -1;
+    const finished = this.#session.transaction.finishStatement();
+    if (isPromise(finished))
+      return finished.then(() => answer.writer.end(this.#session.state.warningCount, answer.more));
+    answer.writer.end(this.#session.state.warningCount, answer.more);
+  }
+
+  /** A locking read may be retried, so its rows are sent only after all locks have been acquired. */
+  async #deliverLockedRows(
+    run: StatementRun,
+    outcome: StatementOutcome & { readonly kind: 'rows' },
+    answer: Answer,
+  ): Promise<void> {
+    const held = new SpillableRowBuffer(outcome.source.output, run);
+    const pause = () => run.yieldIfDue();
+    try {
+      const count = await drain(outcome.source, (batch) => held.append(batch), pause);
+      answer.writer.columns(outcome.columns, answer.more);
+      run.hasSentColumns = true;
+      await drain(held.reader(), (batch) => answer.writer.rows(batch), pause);
+      await this.#finishRows(run.foundRows ?? count, answer);
+    } finally {
+      await held.close();
+    }
+  }
+
+  /**
+   * Retries the statement after a write conflict. Otherwise, rolls it back and throws the corresponding MySQL error.
+   */
+  #recover(
+    error: unknown,
+    plan: ExecutablePlan,
+    run: StatementRun,
+    answer: Answer,
+    attempt: number,
+  ): ValueOrPromise<void> {
+    if (error instanceof StatementSuspended) return this.#resume(error, plan, run, answer, attempt);
+    const isTransactionError = error instanceof TransactionError;
+    const canRetry = plan.isWrite ? !run.hasSentColumns : this.#session.transaction.locksReads && run.sentRows === 0;
+    if (isTransactionError && error.kind === 'write-conflict' && canRetry && attempt < MAX_STATEMENT_ATTEMPTS) {
+      this.#session.transaction.prepareRedo();
+      this.#forgetEffects(run);
+      return this.#attempt(plan, run, answer, attempt + 1);
+    }
+    const failure = isTransactionError ? transactionFailure(error, false, this.#session.planner.schema()) : undefined;
+    // An error that ends the transaction also ends the outer statement. No condition handler can catch it.
+    if (run.parent !== undefined && failure?.endsTransaction === true) throw error;
+    const undone =
+      failure?.endsTransaction === true
+        ? chain(this.#recordDeadlock(error), () => this.#session.transaction.rollback())
+        : this.#session.transaction.rollbackStatement();
+    const answerError = failure?.error ?? error;
+    if (!isPromise(undone)) throw answerError;
+    return undone.then(() => {
+      throw answerError;
+    });
+  }
+
+  #recordDeadlock(error: unknown): ValueOrPromise<void> {
+    const { server, transaction } = this.#session;
+    if (!(error instanceof DeadlockError) || transaction.open === undefined) return undefined;
+    return server.deadlocks?.record(transaction.open.startTs, error.waitChain, error.key);
+  }
+
+  /**
+   * Undoes the statement's changes to user variables and its warnings before a retry, which will produce them again.
+   */
+  #forgetEffects(run: StatementRun): void {
+    const { state } = this.#session;
+    run.redo();
+    state.restoreUserVariables();
+    state.diagnostics.returnTo(run.diagnosticsBefore);
+  }
+
+  /** Waits, and then restarts a suspended statement. If rows have already been sent, it keeps the same snapshot. */
+  async #resume(
+    suspended: StatementSuspended,
+    plan: ExecutablePlan,
+    run: StatementRun,
+    answer: Answer,
+    attempt: number,
+  ): Promise<void> {
+    try {
+      await suspended.ready;
+    } catch (error) {
+      return this.#recover(error, plan, run, answer, attempt);
+    }
+    // As in MySQL, a killed statement that was only sleeping completes, and its SLEEP returns 1.
+    if (plan.isOneRow === true && this.waits.wasWokenUp) this.#session.outliveKill();
+    if (run.sentRows === 0) this.#session.transaction.prepareRedo();
+    this.#forgetEffects(run);
+    this.waits.restart();
+    if (this.waits.isOverdue) run.expire();
+    await this.#attempt(plan, run, answer, attempt);
+  }
+}

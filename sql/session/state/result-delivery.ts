@@ -1,0 +1,90 @@
+/**
+ * Drives an operator and delivers its rows: it opens, drains and closes it. The loop stays synchronous until the
+ * operator waits, the client applies backpressure or the statement must yield, and then continues asynchronously.
+ */
+
+import { isPromise, reportIfBug, type ValueOrPromise } from '../../../base/index.ts';
+import type { Batch, Operator } from '../../../engine/index.ts';
+
+export type BatchSink = (batch: Batch) => ValueOrPromise<void>;
+
+/** Returns a promise if the statement should yield. See `EvaluationContext.yieldIfDue`. */
+export type Pause = () => Promise<void> | undefined;
+
+/** Smaller batches skip the check for yielding, which reads the clock. Most statements return only one such batch. */
+const MIN_ROWS_FOR_PAUSE = 64;
+
+/** Returns the number of rows. The operator is always closed. */
+export function drain(source: Operator, sink: BatchSink, pause: Pause): ValueOrPromise<number> {
+  let rows = 0;
+  let waiting: Promise<unknown> | undefined;
+  let pending: ValueOrPromise<Batch | null> | undefined;
+  try {
+    const opened = source.open();
+    if (isPromise(opened)) return drainLater(source, sink, pause, opened, 0, undefined);
+    for (;;) {
+      const next = source.next();
+      if (isPromise(next)) {
+        pending = next;
+        break;
+      }
+      if (next === null) break;
+      rows += next.length;
+      const sent = sink(next);
+      waiting = isPromise(sent) ? sent : next.length < MIN_ROWS_FOR_PAUSE ? undefined : pause();
+      if (waiting !== undefined) break;
+    }
+  } catch (error) {
+    return closeAndThrow(source, error);
+  }
+  if (waiting !== undefined || pending !== undefined) return drainLater(source, sink, pause, waiting, rows, pending);
+  const closed = source.close();
+  return isPromise(closed) ? closed.then(() => rows) : rows;
+}
+
+async function drainLater(
+  source: Operator,
+  sink: BatchSink,
+  pause: Pause,
+  waiting: Promise<unknown> | undefined,
+  rowsBefore: number,
+  pending: ValueOrPromise<Batch | null> | undefined,
+): Promise<number> {
+  let rows = rowsBefore;
+  try {
+    await waiting;
+    let batch = pending === undefined ? await source.next() : await pending;
+    while (batch !== null) {
+      rows += batch.length;
+      const sent = sink(batch);
+      const waits = isPromise(sent) ? sent : pause();
+      if (waits !== undefined) await waits;
+      const next = source.next();
+      batch = isPromise(next) ? await next : next;
+    }
+  } catch (error) {
+    await closeQuietly(source);
+    throw error;
+  }
+  await source.close();
+  return rows;
+}
+
+function closeAndThrow(source: Operator, error: unknown): Promise<never> {
+  const closed = closeQuietly(source);
+  if (!isPromise(closed)) throw error;
+  return closed.then(() => {
+    throw error;
+  });
+}
+
+/** Ignores errors from closing, so that the original error is reported. */
+function closeQuietly(source: Operator): ValueOrPromise<void> {
+  try {
+    const closed = source.close();
+    return isPromise(closed) ? closed.catch(reportIfBug) : undefined;
+  } catch (error) {
+    reportIfBug(error);
+    return undefined;
+  }
+}

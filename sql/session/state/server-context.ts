@@ -1,0 +1,113 @@
+/** The state that all sessions of a server share. */
+
+import type { Env, Logger, MemoryBudget } from '../../../base/index.ts';
+import type { TimeZone } from '../../../engine/index.ts';
+import type { Normalizer } from '../../../parser/index.ts';
+import type { ClusterView, Storage } from '../../../tikv-lite/index.ts';
+import type { ServerFiles } from '../../execution/files/server-files.ts';
+import type { AccountStore } from '../../schema/privilege/account-store.ts';
+import type { AccountUsage } from '../../schema/privilege/account-usage.ts';
+import type { MemoryQuota } from '../../schema/temporary/temporary-storage.ts';
+import type { Backups } from '../../statement/backups.ts';
+import type { BinaryLog } from '../../statement/binary-log.ts';
+import type { EventDecoder } from '../../statement/event-decoder.ts';
+import type { MemoryAccount } from '../../statement/memory-account.ts';
+import type { ClockHistory } from '../cluster/clock-history.ts';
+import type { ClusterLocks } from '../cluster/cluster-locks.ts';
+import type { ClusterMembers } from '../cluster/cluster-members.ts';
+import type { GatewayGroup } from '../cluster/gateway-group.ts';
+import type { UserLocks } from '../cluster/user-locks.ts';
+import type { AccountActivities } from '../monitoring/account-activity.ts';
+import type { DeadlockLog } from '../monitoring/locks/deadlock-log.ts';
+import type { ServerLogs } from '../monitoring/logs/server-logs.ts';
+import type { ProcessList } from '../monitoring/process-list.ts';
+import type { ServerStatus } from '../monitoring/server-status.ts';
+import type { StatementSummaries } from '../monitoring/statement-summaries.ts';
+import type { BindingStore } from '../plan-bindings/binding-store.ts';
+import type { PlanCache } from '../plan-cache/plan-cache.ts';
+import type { PreparedTextCache } from '../plan-cache/prepared-texts.ts';
+import type { RunningStatementMemory } from '../plan-cache/running-statement-memory.ts';
+import type { LogSettings } from '../replication/binlog-variables.ts';
+import type { LocalChannels } from '../replication/channels/channel-status.ts';
+import type { ReplicaList } from '../replication/replica-list.ts';
+import type { ResourceControl } from '../resource-groups/resource-control.ts';
+import type { PersistedVariables } from '../variables/persisted-variables.ts';
+import type { GlobalVariables } from '../variables/variable-store.ts';
+import type { ColumnarStatus } from './columnar-status.ts';
+import type { PlanOffload } from './plan-offload.ts';
+import type { StatementPlanner } from './statement-planner.ts';
+import type { XaTransactions } from './xa-transactions.ts';
+
+export interface ServerContext {
+  readonly env: Env;
+  readonly storage: Storage;
+  /** It does not see temporary tables. Statements use `Session.planner`. */
+  readonly sharedPlanner: StatementPlanner;
+  readonly globals: GlobalVariables;
+  readonly persisted: PersistedVariables;
+  readonly accounts: AccountStore;
+  readonly processes: ProcessList;
+  readonly status: ServerStatus;
+  readonly summaries: StatementSummaries;
+  /** Resource groups, which divide the event loop's time. */
+  readonly resources: ResourceControl;
+  /** The log of the process. */
+  readonly logger: Logger | undefined;
+  /** The general, slow and audit log. */
+  readonly logs: ServerLogs;
+  readonly activities: AccountActivities;
+  readonly usage: AccountUsage;
+  /** The user-level locks of this server's connections. */
+  readonly userLocks: UserLocks;
+  readonly deadlocks: DeadlockLog;
+  readonly branches: XaTransactions;
+  /** Implements GET_LOCK across gateways. */
+  readonly clusterLocks: ClusterLocks | undefined;
+  /** The host:port on which clients connect. */
+  readonly address: string;
+  /** The other gateways on the same storage; undefined when there are none. */
+  readonly gateways: GatewayGroup | undefined;
+  readonly sharedPlans: PlanCache;
+  readonly bindings: BindingStore;
+  /** It can be shared, because each use completes without yielding. */
+  readonly normalizer: Normalizer;
+  readonly systemTimeZone: TimeZone;
+  /** The memory of all sessions' temporary tables. */
+  readonly temporaryMemory: MemoryQuota;
+  /** The memory of all running statements. */
+  readonly memory: MemoryAccount;
+  readonly runningStatementMemory: RunningStatementMemory;
+  readonly preparedTexts: PreparedTextCache;
+  /** The limit on the keys and values that one transaction writes. */
+  readonly transactionBytes: number;
+  /** The memory limit of one statement. Exceeding it gives error 1037. */
+  readonly statementMemoryBytes: number;
+  /** Undefined if the layer runs without a budget. */
+  readonly memoryBudget?: MemoryBudget | undefined;
+  /** The regions and stores, or undefined if the storage has none. */
+  readonly cluster: ClusterView | undefined;
+  /** The cluster's processes, or undefined if they cannot be queried. */
+  readonly members: ClusterMembers | undefined;
+  /** Undefined if all queries run in this process. */
+  readonly offload?: PlanOffload | undefined;
+  /** Undefined if columnar replicas are disabled. */
+  readonly columnar: ColumnarStatus | undefined;
+  /** Undefined if log_bin is OFF. */
+  readonly binlog: BinaryLog | undefined;
+  readonly logSettings: LogSettings | undefined;
+  readonly clockHistory: ClockHistory;
+  /** Undefined if this process does not support backups. */
+  readonly backups: Backups | undefined;
+  /** The GTIDs committed here under GTID_NEXT, which may not be in the binlog yet. */
+  readonly recentGtids: Set<string>;
+  /** Creates a session's decoder for BINLOG statements. */
+  readonly openDecoder: (() => EventDecoder) | undefined;
+  /** Access to the server files that statements name. Absent if secure_file_priv is NULL. */
+  readonly files?: ServerFiles | undefined;
+  /** The replicas that read the binlog through this server. */
+  readonly replicas: ReplicaList;
+  /** The replication channels that run here. It is set after the context is built, if this server can be a replica. */
+  channels?: LocalChannels | undefined;
+  /** VERSION(). */
+  readonly version: string;
+}

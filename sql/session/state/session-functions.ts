@@ -1,0 +1,183 @@
+/**
+ * Implements one session's information functions (USER(), LAST_INSERT_ID(), …), user-level locks, and access to user
+ * and system variables.
+ */
+
+import type { SourcePositionWait } from '../../../engine/index.ts';
+import {
+  type FileContents,
+  type GtidSet,
+  type SessionFunctions,
+  sqlErrors,
+  type TypedValue,
+} from '../../../engine/index.ts';
+import { loadFile } from '../../execution/files/server-files.ts';
+import type { ConnectionIdentity } from '../../protocol/mysql/session-port.ts';
+import { INTERNAL_ACCOUNT, type SessionAccess } from '../../schema/privilege/account-access.ts';
+import { MAX_WAIT_MS } from '../../statement/limits.ts';
+import { statementDigestText } from '../monitoring/statement-digest.ts';
+import { LOG_SETS, LogBehind } from '../replication/binlog-variables.ts';
+import { waitForPosition } from '../replication/channels/wait-for-position.ts';
+import { waitForGtids } from '../replication/wait-for-gtids.ts';
+import { findVariable } from '../variables/variable-definition.ts';
+import { withReplicatedChanges } from './replicated-changes.ts';
+import type { ServerContext } from './server-context.ts';
+import type { SessionState } from './session-state.ts';
+import type { StatementWaits } from './statement-waits.ts';
+
+/**
+ * Detects MariaDB's mysqlbinlog. It accepts only servers up to MySQL 5.7, but checks nothing except the version and can
+ * read the 8.0 format.
+ */
+function isMariaDbBinlog({ attributes }: ConnectionIdentity): boolean {
+  return attributes.get('program_name') === 'mysqlbinlog' && attributes.get('_client_name') === 'libmariadb';
+}
+
+export class SessionFunctionsView implements SessionFunctions {
+  lastInsertIdChanges = 0;
+  readonly #server: ServerContext;
+  readonly #state: SessionState;
+  readonly #identity: ConnectionIdentity;
+  /** The privileges are read through the session, because they change while a stored program runs. */
+  readonly #session: { readonly access: SessionAccess };
+  /** Returns the waits of the current statement. */
+  readonly #waits: () => StatementWaits;
+
+  constructor(
+    server: ServerContext,
+    state: SessionState,
+    identity: ConnectionIdentity,
+    session: { readonly access: SessionAccess },
+    waits: () => StatementWaits,
+  ) {
+    this.#server = server;
+    this.#state = state;
+    this.#identity = identity;
+    this.#session = session;
+    this.#waits = waits;
+  }
+
+  database(): string | null {
+    return this.#state.database;
+  }
+
+  currentUser(): string {
+    return this.#session.access.account ?? INTERNAL_ACCOUNT;
+  }
+
+  user(): string {
+    return `${this.#identity.user}@${this.#identity.host}`;
+  }
+
+  currentRole(): string {
+    return this.#session.access.roleText();
+  }
+
+  connectionId(): number {
+    return this.#identity.connectionId;
+  }
+
+  lastInsertId(): number | bigint {
+    return this.#state.lastInsertId;
+  }
+
+  setLastInsertId(value: number | bigint): void {
+    this.lastInsertIdChanges++;
+    this.#state.lastInsertId = value;
+  }
+
+  rowCount(): number {
+    return this.#state.rowCount;
+  }
+
+  foundRows(): number {
+    return this.#state.foundRows;
+  }
+
+  version(): string {
+    return isMariaDbBinlog(this.#identity) ? this.#server.version.replace(/^8\.\d/, '5.7') : this.#server.version;
+  }
+
+  userVariable(name: string): TypedValue {
+    return this.#state.userVariable(name);
+  }
+
+  setUserVariable(name: string, value: TypedValue): void {
+    this.#state.setUserVariable(name, value);
+  }
+
+  /** Throws 1193 (unknown) and 1238 (asked for in a scope it does not have). */
+  systemVariable(scope: 'session' | 'global' | undefined, name: string): TypedValue {
+    const definition = findVariable(name);
+    if (definition === undefined) throw sqlErrors.unknownSystemVariable(name);
+    if (scope === 'global' && !definition.hasGlobal) {
+      throw sqlErrors.incorrectGlobalLocalVariable(definition.name, 'SESSION');
+    }
+    if (scope === 'session' && !definition.hasSession) {
+      throw sqlErrors.incorrectGlobalLocalVariable(definition.name, 'GLOBAL');
+    }
+    this.#requireLog(definition.name);
+    const value = scope === 'global' ? this.#server.globals.get(definition) : this.#state.variables.get(definition);
+    return this.#state.typed(definition, value);
+  }
+
+  /** Throws LogBehind the first time that a statement reads a GTID set, so that it waits for the binlog to catch up. */
+  #requireLog(name: string): void {
+    const { binlog } = this.#server;
+    if (binlog !== undefined && LOG_SETS.has(name) && !this.#state.hasReadLog) throw new LogBehind(binlog.status());
+  }
+
+  readonly statementDigestText = statementDigestText;
+
+  sleep(seconds: number): number {
+    return this.#waits().sleep(seconds);
+  }
+
+  repeat(times: number, action: () => void): void {
+    this.#waits().repeat(times, action);
+  }
+
+  getLock(name: string, timeoutSeconds: number): number {
+    const { clusterLocks, userLocks } = this.#server;
+    const { connectionId } = this.#identity;
+    if (clusterLocks === undefined) return this.#waits().getLock(userLocks, name, connectionId, timeoutSeconds);
+    const timeoutMs = timeoutSeconds < 0 ? MAX_WAIT_MS : Math.min(timeoutSeconds * 1000, MAX_WAIT_MS);
+    return Number(this.#waits().ask((signal) => clusterLocks.take(name, connectionId, timeoutMs, signal)));
+  }
+
+  waitForGtids(gtids: GtidSet, timeoutSeconds: number): number {
+    const server = this.#server;
+    return this.#waits().ask((signal) =>
+      withReplicatedChanges(server, waitForGtids(server, gtids, timeoutSeconds, signal)),
+    );
+  }
+
+  waitForSourcePosition(wait: SourcePositionWait): number | null {
+    const server = this.#server;
+    return this.#waits().ask((signal) => withReplicatedChanges(server, waitForPosition(server, wait, signal)));
+  }
+
+  loadFile(name: string): FileContents {
+    const { access } = this.#session;
+    return this.#waits().ask(() => loadFile(this.#server, access, name, this.#state.number('max_allowed_packet')));
+  }
+
+  releaseLock(name: string): number | null {
+    const { clusterLocks, userLocks } = this.#server;
+    const { connectionId } = this.#identity;
+    if (clusterLocks === undefined) return this.#waits().once(() => userLocks.release(name, connectionId));
+    return this.#waits().ask(() => clusterLocks.release(name, connectionId));
+  }
+
+  releaseAllLocks(): number {
+    const { clusterLocks, userLocks } = this.#server;
+    const { connectionId } = this.#identity;
+    if (clusterLocks === undefined) return Number(this.#waits().once(() => userLocks.releaseAll(connectionId)));
+    return Number(this.#waits().ask(() => clusterLocks.releaseAll(connectionId)));
+  }
+
+  lockHolder(name: string): number | null {
+    const { clusterLocks, userLocks } = this.#server;
+    return clusterLocks === undefined ? userLocks.holder(name) : this.#waits().ask(() => clusterLocks.holder(name));
+  }
+}

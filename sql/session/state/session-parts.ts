@@ -1,0 +1,100 @@
+/**
+ * Constructs the components of a session, such as its state, its explicit locks and its transaction control, and
+ * connects them to the session's variables.
+ */
+
+import { InterruptibleWaits, memoryShares } from '../../../base/index.ts';
+import { findCollation, sqlErrors } from '../../../engine/index.ts';
+import type { ConnectionIdentity } from '../../protocol/mysql/session-port.ts';
+import { Capability } from '../../protocol/mysql/wire/constants.ts';
+import { readOnlyServerError } from '../variables/read-only.ts';
+import { normalizeSqlMode } from '../variables/sql-mode.ts';
+import { type ComputedVariable, SessionVariables } from '../variables/variable-store.ts';
+import { HeldLocks } from './held-locks.ts';
+import type { Session } from './session.ts';
+import { SessionState } from './session-state.ts';
+import { type IsolationLevel, TransactionControl } from './transaction-control.ts';
+
+export function openState(session: Session): SessionState {
+  const { server, identity, login } = session;
+  const computed = new Map<string, ComputedVariable>([
+    ['pseudo_thread_id', () => identity.connectionId],
+    ['warning_count', () => state.previousWarningCount],
+    ['error_count', () => state.previousErrorCount],
+    ['last_insert_id', () => state.lastInsertId],
+    ['last_plan_from_binding', () => Number(state.isLastPlanFromBinding)],
+    ['identity', () => state.lastInsertId],
+    ['max_user_connections', () => login.limits?.maxConnections ?? server.globals.number('max_user_connections')],
+  ]);
+  const variables = new SessionVariables(server.globals, computed);
+  const state: SessionState = new SessionState(variables, identity.database ?? null, server.systemTimeZone, {
+    settings: server.sharedPlans.settings,
+    bindings: server.bindings,
+    countFoundRows: (identity.capabilities & Capability.FOUND_ROWS) !== 0,
+    memory: server.memory,
+    kinds: server.logSettings?.kinds,
+  });
+  if (identity.database !== undefined) state.useDatabase(identity.database);
+  state.takeCollation(findCollation(identity.collationId));
+  applyClientFlags(state, identity);
+  return state;
+}
+
+/** Sets the variables that the capability flags of the handshake imply. */
+export function applyClientFlags(state: SessionState, { capabilities }: ConnectionIdentity): void {
+  const { variables } = state;
+  if ((capabilities & Capability.IGNORE_SPACE) !== 0) {
+    variables.setByName('sql_mode', normalizeSqlMode(`${variables.getByName('sql_mode')},IGNORE_SPACE`));
+  }
+  if ((capabilities & Capability.INTERACTIVE) !== 0) {
+    variables.setByName('wait_timeout', variables.getByName('interactive_timeout'));
+  }
+  state.refresh();
+}
+
+export function openLocks(session: Session): HeldLocks {
+  const { state } = session;
+  return new HeldLocks({
+    locks: session.planner.locks,
+    schema: () => session.planner.schema(),
+    needsOf: (statement) => session.planner.needsOf(statement, state.database),
+    isTemporary: (database, table) => session.plans.temporary?.has(database, table) === true,
+    currentDatabase: () => state.database,
+    lockWaitTimeoutMs: () => state.number('lock_wait_timeout') * 1000,
+    checkInterrupted: () => session.planRunner.checkInterrupted(),
+    warn: (message) => state.warn({ level: 'Warning', errno: sqlErrors.unknownError().errno, message }),
+    cut: () => session.process.kill('connection'),
+  });
+}
+
+export function openTransactionControl(session: Session): TransactionControl {
+  const { server, state, env } = session;
+  return new TransactionControl(server.storage, {
+    tracer: env.tracer,
+    timers: env.timers,
+    serverLocks: server.sharedPlanner.locks.serverLocks,
+    heldLocks: session.locks,
+    autocommit: () => state.autocommit,
+    defaults: () => ({
+      isolation: state.variables.getByName('transaction_isolation') as IsolationLevel,
+      readOnly: state.variables.getByName('transaction_read_only') === 1,
+    }),
+    snapshot: () => state.snapshot,
+    serverError: () => readOnlyServerError(server.globals, session.access),
+    lockWaitTimeoutMs: () => state.number('innodb_lock_wait_timeout') * 1000,
+    features: () => server.sharedPlanner.catalog.features,
+    maxBytes: server.transactionBytes,
+    spill: server.memory.files && {
+      files: server.memory.files,
+      memoryBytes: memoryShares(env.host).transactionKeysBytes,
+      valueBytes: memoryShares(env.host).bufferBytes,
+    },
+    checkInterrupted: () => session.planRunner.checkInterrupted(),
+    waits: new InterruptibleWaits(env.timers),
+    schema: () => session.planner.schema(),
+    followSchema: (ts) => session.planner.followSchema(ts),
+    reads: () => state.reads,
+    joined: (transaction, joined) => server.sharedPlanner.transactionJoined(transaction, joined),
+    ended: (transaction) => server.sharedPlanner.transactionEnded(transaction),
+  });
+}

@@ -1,0 +1,158 @@
+/** Plans the statements of one session: with its settings, its temporary tables and the schema that its transaction reads. */
+
+import { chain, isPromise, relieveHeap, runSteps, type Steps, type ValueOrPromise } from '../../../base/index.ts';
+import type { FieldType } from '../../../engine/index.ts';
+import type { ParseOptions, Statement } from '../../../parser/index.ts';
+import { TransactionError } from '../../../tikv-lite/index.ts';
+import { RoutedStorage } from '../../schema/temporary/routed-storage.ts';
+import { TemporaryTables } from '../../schema/temporary/temporary-tables.ts';
+import { requireHeap } from '../../statement/heap-headroom.ts';
+import type { ExecutablePlan } from '../../statement/statement-context.ts';
+import { findBinding, type PlanBinding } from '../plan-bindings/plan-binding.ts';
+import { PlanCache } from '../plan-cache/plan-cache.ts';
+import { type PlanRequest, type PlanSettings, requestPlan } from '../plan-cache/plan-settings.ts';
+import { LogBehind } from '../replication/binlog-variables.ts';
+import { OWN_PLANS_BYTES } from './limits.ts';
+import type { Session } from './session.ts';
+import { locksRows } from './statement-kinds.ts';
+import type { OlderTransaction, StatementPlanner } from './statement-planner.ts';
+import { transactionFailure } from './transaction-errors.ts';
+
+/** The approximate size of the plan for one statement in a stored program. */
+const PROGRAM_PLAN_BYTES = 8192;
+
+/** The heap that must remain free for the schema to grow, so that statements can still use or shrink it. */
+const SCHEMA_RESERVE_BYTES = 16 * 1024 * 1024;
+
+export class SessionPlans {
+  /** Undefined until the session creates a temporary table. */
+  temporary: TemporaryTables | undefined;
+  /** The server's planner and plan cache, unless temporary tables change what names mean in this session. */
+  planner: StatementPlanner;
+  cache: PlanCache;
+  readonly #session: Session;
+
+  constructor(session: Session) {
+    this.#session = session;
+    this.planner = session.server.sharedPlanner;
+    this.cache = session.server.sharedPlans;
+  }
+
+  get parsing(): ParseOptions {
+    const { server, state } = this.#session;
+    const maxMemoryBytes = Math.min(server.runningStatementMemory.limitBytes, state.number('parser_max_mem_size'));
+    return { sqlMode: state.sqlMode, maxMemoryBytes };
+  }
+
+  readonly #temporaryTables = async (): Promise<TemporaryTables> => {
+    if (this.temporary === undefined) {
+      const { env, server, transaction } = this.#session;
+      this.temporary = await TemporaryTables.open(server.temporaryMemory, env);
+      transaction.joinTemporary(new RoutedStorage(server.storage, this.temporary.storage));
+      this.planner = server.sharedPlanner.withTemporary(this.temporary);
+      this.cache = new PlanCache(OWN_PLANS_BYTES);
+    }
+    return this.temporary;
+  };
+
+  readonly #findBinding = (normalizedSql: string): PlanBinding | undefined => {
+    const { server, state } = this.#session;
+    return findBinding(state.bindings, server.bindings.global, state.database, normalizedSql);
+  };
+
+  /** Must be called outside a transaction. */
+  dropTemporaryTables(): ValueOrPromise<void> {
+    const tables = this.temporary;
+    if (tables === undefined) return;
+    const { server, transaction } = this.#session;
+    this.temporary = undefined;
+    this.planner = server.sharedPlanner;
+    this.cache = server.sharedPlans;
+    transaction.leaveTemporary(server.storage);
+    return tables.close();
+  }
+
+  /**
+   * Plans a statement in a transaction whose snapshot predates the latest schema. Snapshot reads use the old schema,
+   * and current reads the latest.
+   */
+  planBehind(
+    statement: Statement,
+    source: Buffer,
+    request: PlanRequest,
+    behind: OlderTransaction,
+  ): ValueOrPromise<ExecutablePlan> {
+    const isQuery = statement.kind === 'query' || statement.kind === 'explain';
+    if (!isQuery || locksRows(statement)) return this.plan(statement, source, request);
+    try {
+      return this.made(request, () => this.planner.planBehind(statement, source, request, behind));
+    } catch (error) {
+      const { locks, transaction } = this.#session;
+      // In a trigger or function, the outer statement rolls the transaction back.
+      if (!(error instanceof TransactionError) || locks.innerDepth > 0) throw error;
+      return chain(transaction.rollback(), () => {
+        throw transactionFailure(error, false).error;
+      });
+    }
+  }
+
+  plan(statement: Statement, source: Buffer, request: PlanRequest): ValueOrPromise<ExecutablePlan> {
+    // The whole schema is in the heap of every server.
+    const mayGrow = statement.kind.startsWith('create-') || statement.kind === 'alter-table';
+    if (mayGrow) requireHeap(this.#session.server.env.host, SCHEMA_RESERVE_BYTES);
+    return this.made(request, () => this.planner.plan(statement, source, request));
+  }
+
+  /** Runs the planning steps, and yields between them. */
+  runSteps(steps: Steps<ExecutablePlan>): ValueOrPromise<ExecutablePlan> {
+    return runSteps(steps, this.#session.server.env);
+  }
+
+  /**
+   * Runs `plan`. If planning fails, privileges are checked first, so that the error reveals nothing to an unauthorized
+   * user.
+   */
+  made(request: PlanRequest, plan: () => ValueOrPromise<ExecutablePlan>): ValueOrPromise<ExecutablePlan> {
+    const refused = (error: unknown): never => {
+      this.#session.access.check([...request.needs]);
+      throw error;
+    };
+    try {
+      const { host, tracer } = this.#session.server.env;
+      // The plans of a program add up while it runs.
+      if (this.#session.programs.running.length > 0) requireHeap(host, PROGRAM_PLAN_BYTES);
+      else relieveHeap(host);
+      const made = tracer === undefined ? this.withLog(plan) : tracer.span('plan', {}, () => this.withLog(plan));
+      return isPromise(made) ? made.catch(refused) : made;
+    } catch (error) {
+      return refused(error);
+    }
+  }
+
+  /** Runs `read`. If it needs the binlog's state, waits for the binlog to catch up and runs it again. */
+  withLog<T>(read: () => ValueOrPromise<T>): ValueOrPromise<T> {
+    const wait = async (error: unknown): Promise<T> => {
+      if (!(error instanceof LogBehind)) throw error;
+      await error.ready;
+      this.#session.state.hasReadLog = true;
+      return read();
+    };
+    try {
+      const value = read();
+      return isPromise(value) ? value.catch(wait) : value;
+    } catch (error) {
+      if (!(error instanceof LogBehind)) throw error;
+      return wait(error);
+    }
+  }
+
+  request(
+    parameterTypes: readonly (FieldType | undefined)[],
+    settings: PlanSettings = this.#session.state.planSettings,
+  ): PlanRequest {
+    return requestPlan(settings, this.#session.functions, parameterTypes, {
+      temporaryTables: this.#temporaryTables,
+      findBinding: this.#findBinding,
+    });
+  }
+}

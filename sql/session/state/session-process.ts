@@ -1,0 +1,286 @@
+/**
+ * Tracks the command that a session is running, for the process list, KILL, resource groups, tracing, statement
+ * summaries and the server's logs.
+ */
+
+import type { Ts, ValueOrPromise } from '../../../base/index.ts';
+import { type SqlError, sqlErrors } from '../../../engine/index.ts';
+import { textForLists } from '../../../parser/index.ts';
+import type { ConnectionIdentity } from '../../protocol/mysql/session-port.ts';
+import { Capability } from '../../protocol/mysql/wire/constants.ts';
+import { splitAccountName } from '../../schema/privilege/account-store.ts';
+import type { AccountActivity } from '../monitoring/account-activity.ts';
+import { MAX_SUMMARY_SAMPLE_CHARACTERS } from '../monitoring/limits.ts';
+import type { OpenTransaction, Process, ProcessCommand } from '../monitoring/process-list.ts';
+import { OWN_CONNECTION } from '../monitoring/process-list.ts';
+import type { StatementSummary } from '../monitoring/statement-summaries.ts';
+import { tracedStatement } from '../monitoring/traced-statement.ts';
+import type { LogReader } from '../replication/binlog-reader.ts';
+import { DEFAULT_GROUP } from '../resource-groups/resource-group.ts';
+import { trimmedText } from './binlog-metadata.ts';
+import { GroupedStatement } from './grouped-statement.ts';
+import { MAX_SHOWN_STATEMENT_CHARACTERS } from './limits.ts';
+import type { Session } from './session.ts';
+import { SessionLog } from './session-log.ts';
+
+const NO_TEXT = Buffer.alloc(0);
+
+export class SessionProcess implements Process {
+  readonly connectionId: number;
+  readonly user: string;
+  readonly host: string;
+  readonly account: string;
+  readonly identity: ConnectionIdentity;
+  readonly transaction: OpenTransaction;
+  readonly log: SessionLog;
+  sinceMs: number;
+  resourceGroup: string | undefined;
+  /** The running statement's share of its resource group. Undefined while no resource group is in use. */
+  turn: GroupedStatement | undefined;
+  /** Set while the client reads the binlog. */
+  reader: LogReader | undefined;
+  /** The summary of the running command, if it was looked up before the command ran. */
+  summary: StatementSummary | undefined;
+  /** Returns the running statement, if that is not the command's whole text: one of several, or a prepared one. */
+  detachString: (() => string) | undefined;
+  readonly #session: Session;
+  readonly #activity: AccountActivity;
+  #command: ProcessCommand = 'Sleep';
+  #text: Buffer | undefined;
+  /** The start of the running statement, which is later than `sinceMs` in a multi-statement text. */
+  #statementSinceMs = 0;
+  /** The text that `lastStatement` returns: that of a prepared statement, or `#lastTextCopy`. */
+  #lastText: Buffer | undefined;
+  #lastTextCopy: Buffer | undefined;
+  #lastTextBytes = 0;
+  /** The start timestamp of the latest transaction that ran a write or a locking read. */
+  #lockingTs: Ts | undefined;
+  #killed: 'query' | 'connection' | undefined;
+  /** The client has disconnected without being killed. */
+  #hasLeft = false;
+  /** Whether the running statement may commit something. It is undefined until the statement has been analyzed. */
+  #mayCommit: boolean | undefined;
+
+  constructor(session: Session) {
+    const { identity, server } = session;
+    this.#session = session;
+    this.identity = identity;
+    this.connectionId = identity.connectionId;
+    this.user = identity.user;
+    this.host = identity.host;
+    this.account = session.login.account;
+    this.transaction = session.transaction;
+    this.sinceMs = server.env.clock.monotonicMs();
+    this.log = new SessionLog(this, session.state, server.logs);
+    this.#activity = server.activities.of(identity.user, identity.host);
+  }
+
+  database(): string | null {
+    return this.#session.state.database;
+  }
+
+  get isSystemUser(): boolean {
+    return this.#session.login.access.holdsGlobally('SYSTEM_USER');
+  }
+
+  /** The resource group of the session's statements, chosen by SET RESOURCE GROUP or by the account. */
+  get groupName(): string {
+    return this.resourceGroup ?? this.#session.server.accounts.named(this.account)?.resourceGroup ?? DEFAULT_GROUP;
+  }
+
+  /** Whether the connections of `user` count as the current account's own, for KILL and EXPLAIN FOR CONNECTION. */
+  ownsConnectionsOf(user: string): boolean {
+    const { access, login, currentAccount } = this.#session;
+    return user === (access === login.access ? this.user : splitAccountName(currentAccount)[0]);
+  }
+
+  command(): ProcessCommand {
+    return this.#command;
+  }
+
+  stage(): string {
+    const { locks, planRunner, server, transaction } = this.#session;
+    if (this.#command === 'Sleep') return '';
+    if (this.turn?.isWaiting === true) return 'Waiting for its resource group';
+    if (locks.stage !== undefined) return locks.stage;
+    if (this.reader !== undefined && server.binlog !== undefined) return this.reader.stage(server.binlog);
+    return transaction.isCommitting ? 'waiting for handler commit' : (planRunner.stage ?? 'executing');
+  }
+
+  info(): string | null {
+    const text = this.statementText();
+    return text === null ? null : textForLists(text, this.#session.state.sqlMode);
+  }
+
+  statementText(): string | null {
+    return this.#text?.toString('utf8', 0, MAX_SHOWN_STATEMENT_CHARACTERS) ?? null;
+  }
+
+  lastStatement(): string | null {
+    if (this.#lastText === undefined || !this.transaction.inTransaction) return null;
+    return textForLists(this.#lastText.toString('utf8', 0, this.#lastTextBytes).trim(), this.#session.state.sqlMode);
+  }
+
+  /** Returns the whole text of the running statement, with the values of a prepared statement filled in. */
+  runningText(): string {
+    return this.detachString?.() ?? trimmedText(this.#text ?? NO_TEXT);
+  }
+
+  isCompressed(): boolean {
+    return (this.identity.capabilities & Capability.COMPRESS) !== 0;
+  }
+
+  tlsDetails(): { readonly version: string; readonly cipher: string } | undefined {
+    return this.#session.control.tlsDetails();
+  }
+
+  kill(target: 'connection' | 'query'): void {
+    if (target === 'connection') {
+      this.#killed = 'connection';
+      this.#session.control.disconnect();
+    } else if (this.#command !== 'Sleep') {
+      this.#killed ??= 'query';
+    }
+    this.reader?.stop('killed');
+    this.#interruptWaits();
+  }
+
+  /** Ends the running statement and the session, but lets a commit complete. */
+  interrupt(): void {
+    if (this.#killed === undefined) this.#hasLeft = true;
+    this.#killed = 'connection';
+    this.#interruptWaits();
+  }
+
+  /** As in MySQL, a statement that may commit something runs to its end without its client. Others are interrupted. */
+  clientLeft(): void {
+    if (this.#killed === undefined) this.#hasLeft = true;
+    if (this.#mayCommit === false) this.interrupt();
+  }
+
+  get outlivesClient(): boolean {
+    return this.#mayCommit === true;
+  }
+
+  /** Called when the statement, or one that it runs, is about to start. */
+  declareEffect(mayCommit: boolean): void {
+    this.#mayCommit ||= mayCommit;
+    if (this.#hasLeft) this.clientLeft();
+  }
+
+  #interruptWaits(): void {
+    this.turn?.interrupt();
+    this.#session.planRunner.waits.interrupt();
+  }
+
+  /** Marks a KILL QUERY as carried out, so that it does not end the next statement. */
+  clearQueryKill(): void {
+    if (this.#killed === 'query') this.#killed = undefined;
+  }
+
+  /** Throws 1317 if the statement or its connection was killed. */
+  checkKilled(): void {
+    // A commit that the client has requested completes, even if the client does not wait for the result.
+    if (this.#killed === undefined || (this.#hasLeft && this.#session.transaction.isCommitting)) return;
+    throw this.turn?.isRunaway ? sqlErrors.runawayInterrupted() : sqlErrors.queryInterrupted();
+  }
+
+  begin(command: ProcessCommand, text: Buffer | undefined): void {
+    this.#mayCommit = command === 'Query' || command === 'Execute' ? undefined : false;
+    const { env, logs, status } = this.#session.server;
+    this.#command = command;
+    this.#text = text;
+    this.detachString = undefined;
+    this.log.piece = undefined;
+    this.sinceMs = env.clock.monotonicMs();
+    this.#statementSinceMs = this.sinceMs;
+    this.clearQueryKill();
+    status.questions++;
+    env.timers.scheduler.noteRequest();
+    if (logs.hearsCommands && (command === 'Query' || command === 'Prepare')) {
+      this.log.heard(command, trimmedText(text ?? NO_TEXT));
+    }
+  }
+
+  /** Runs a client's statement under its resource group and inside a trace span, where those are enabled. */
+  run(text: Buffer, work: () => ValueOrPromise<void>): ValueOrPromise<void> {
+    const { env, resources } = this.#session.server;
+    if ((!resources.isOn && env.tracer === undefined) || this.connectionId === OWN_CONNECTION) return work();
+    const scheduled = (): ValueOrPromise<void> => {
+      if (!resources.isOn) return work();
+      this.turn = new GroupedStatement(this.#session, resources, text);
+      return this.turn.run(work);
+    };
+    if (env.tracer === undefined) return scheduled();
+    const traced = { user: this.user, connectionId: this.connectionId, state: this.#session.state };
+    return tracedStatement(env.tracer, traced, text, scheduled);
+  }
+
+  end(error?: SqlError): void {
+    this.turn?.end(this.#session.planRunner);
+    this.turn = undefined;
+    const endedMs = this.#session.env.clock.monotonicMs();
+    const isStatement = this.#command === 'Query' || this.#command === 'Execute';
+    if (isStatement && this.connectionId !== OWN_CONNECTION) this.#summarize(endedMs, error);
+    this.#command = 'Sleep';
+    this.#text = undefined;
+    this.summary = undefined;
+    this.sinceMs = endedMs;
+  }
+
+  /** Ends one statement of a multi-statement text. `rest` stands for the next one until that has been parsed. */
+  nextStatement(rest: Buffer): void {
+    this.#mayCommit = undefined;
+    const endedMs = this.#session.env.clock.monotonicMs();
+    if (this.connectionId !== OWN_CONNECTION) this.#summarize(endedMs, undefined);
+    this.#statementSinceMs = endedMs;
+    this.summary = undefined;
+    this.log.piece = rest;
+  }
+
+  #summarize(endedMs: number, error: SqlError | undefined): void {
+    const { server, state, planRunner } = this.#session;
+    const { database, foundRows, rowCount, sqlMode, warningCount } = state;
+    const text = this.log.piece ?? this.#text ?? NO_TEXT;
+    const summary = this.summary ?? server.summaries.ofText(database, text, sqlMode);
+    const hasRows = rowCount < 0 && error === undefined;
+    const own = this.#activity.statementsOf(summary.event);
+    const tookMs = endedMs - this.#statementSinceMs;
+    summary.addWith(own, endedMs, tookMs, Math.max(0, rowCount), hasRows ? foundRows : 0, warningCount);
+    summary.readWith(own, planRunner.rowsExamined, planRunner.readsWholeTable);
+    if (error !== undefined)
+      summary.failWith(own, error, text.toString('utf8', 0, MAX_SHOWN_STATEMENT_CHARACTERS).trim());
+    if (this.transaction.inTransaction) this.#keepLastText(text, summary.mayLock);
+    if (server.logs.watchesEnds || tookMs > state.longQueryMs) this.#logEnd(tookMs, summary, error);
+  }
+
+  /** The text of a query is a view of a packet buffer, which is reused after the statement. */
+  #keepLastText(text: Buffer, mayLock: boolean): void {
+    const startTs = this.transaction.open?.startTs;
+    if (mayLock) this.#lockingTs = startTs;
+    else if (startTs !== undefined && startTs === this.#lockingTs) return;
+    if (this.#command === 'Execute' && text.length <= MAX_SUMMARY_SAMPLE_CHARACTERS) {
+      this.#lastText = text;
+      this.#lastTextBytes = text.length;
+      return;
+    }
+    this.#lastTextCopy ??= Buffer.alloc(MAX_SUMMARY_SAMPLE_CHARACTERS);
+    this.#lastText = this.#lastTextCopy;
+    this.#lastTextBytes = text.copy(this.#lastTextCopy);
+  }
+
+  /** Reports the end of a statement to the slow log and the audit log. */
+  #logEnd(tookMs: number, summary: StatementSummary, error: SqlError | undefined): void {
+    const isPrepared = this.#command === 'Execute';
+    const executedText = (): string | undefined => this.detachString?.();
+    const text = this.#text ?? NO_TEXT;
+    this.log.ended({ isPrepared, summary, executedText, text, tookMs, error }, this.#session.planRunner);
+  }
+
+  close(): void {
+    const { logs, processes, replicas } = this.#session.server;
+    if (this.connectionId !== OWN_CONNECTION) logs.disconnected(this.log.names);
+    processes.remove(this);
+    replicas.leave(this.connectionId);
+  }
+}

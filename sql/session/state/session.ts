@@ -1,0 +1,196 @@
+/**
+ * A session holds the state of one connection: its variables, transaction, locks and prepared statements, each in a
+ * separate component. Commands and stored programs work on this object. `sql/session/dispatch` runs the client's statements in
+ * it.
+ */
+
+import { chain, type Env, type SchedulingGroup, type ValueOrPromise } from '../../../base/index.ts';
+import { type FieldType, forEachSequentially, SpillableRowBuffer, sqlErrors } from '../../../engine/index.ts';
+import type { ConnectionControl, ConnectionIdentity, ResultWriter } from '../../protocol/mysql/session-port.ts';
+import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
+import type { SessionAccess } from '../../schema/privilege/account-access.ts';
+import type { ChangeNotes } from '../../statement/binlog-metadata.ts';
+import type { ReplicatedStep } from '../../statement/replica-progress.ts';
+import type { OwnLocks } from '../../statement/statement-context.ts';
+import { PreparedStatements } from '../plan-cache/prepared-statements.ts';
+import { withText } from './binlog-metadata.ts';
+import { GtidNext } from './gtid-next.ts';
+import type { HeldLocks } from './held-locks.ts';
+import type { Login } from './login.ts';
+import { OpenHandlers } from './open-handlers.ts';
+import { PlanRunner } from './plan-runner.ts';
+import type { ProgramRunner, StatementRunner } from './runners.ts';
+import type { ServerContext } from './server-context.ts';
+import { SessionFunctionsView } from './session-functions.ts';
+import { applyClientFlags, openLocks, openState, openTransactionControl } from './session-parts.ts';
+import { SessionPlans } from './session-plans.ts';
+import { SessionProcess } from './session-process.ts';
+import type { SessionState } from './session-state.ts';
+import type { StatementPlanner } from './statement-planner.ts';
+import type { RunningSession } from './statement-run.ts';
+import { StatementWaits } from './statement-waits.ts';
+import type { TransactionControl } from './transaction-control.ts';
+import { XaState } from './xa-state.ts';
+
+/** Where a statement's result goes, and whether another result follows in the same response. */
+export interface Answer {
+  readonly writer: ResultWriter;
+  readonly more: boolean;
+  /** The query evaluates an expression of another statement, such as SET or IF, and so locks what it reads. */
+  readonly isExpression?: boolean | undefined;
+}
+
+/** The parts of a session that run statements. They are implemented in higher layers. */
+export interface SessionRunners {
+  readonly statements: StatementRunner;
+  readonly programs: ProgramRunner;
+}
+
+export class Session implements RunningSession {
+  readonly server: ServerContext;
+  readonly env: Env;
+  readonly identity: ConnectionIdentity;
+  readonly control: ConnectionControl;
+  readonly login: Login;
+  /** The privileges in effect: those of the login, or of the definer while a stored program runs with them. */
+  access: SessionAccess;
+  readonly state: SessionState;
+  readonly process: SessionProcess;
+  readonly transaction: TransactionControl;
+  readonly xa: XaState;
+  readonly gtidNext = new GtidNext();
+  /** Set while a replication channel runs a statement that commits by itself. */
+  replicatedStep: ReplicatedStep | undefined;
+  readonly locks: HeldLocks;
+  readonly functions: SessionFunctionsView;
+  readonly plans: SessionPlans;
+  readonly planRunner: PlanRunner;
+  readonly prepared = new PreparedStatements();
+  readonly handlers = new OpenHandlers();
+  readonly statements: StatementRunner;
+  readonly programs: ProgramRunner;
+  /** The rows of open cursors. */
+  readonly #heldRows = new Set<SpillableRowBuffer>();
+
+  constructor(
+    server: ServerContext,
+    { identity, control, login }: Pick<Session, 'identity' | 'control' | 'login'>,
+    makeRunners: (session: Session) => SessionRunners,
+  ) {
+    this.server = server;
+    this.env = server.env;
+    this.identity = identity;
+    this.control = control;
+    this.login = login;
+    this.access = login.access;
+    this.state = openState(this);
+    this.plans = new SessionPlans(this);
+    this.locks = openLocks(this);
+    this.transaction = openTransactionControl(this);
+    this.xa = new XaState(server.branches, this.transaction);
+    this.process = new SessionProcess(this);
+    const waiting = {
+      checkKilled: () => this.checkKilled(),
+      schedulingGroup: () => this.schedulingGroup(),
+      record: () => this.state.record(),
+    };
+    this.planRunner = new PlanRunner(this, new StatementWaits(server.env, waiting));
+    this.functions = new SessionFunctionsView(server, this.state, identity, this, () => this.planRunner.waits);
+    ({ statements: this.statements, programs: this.programs } = makeRunners(this));
+  }
+
+  /** The planner that sees this session's temporary tables. */
+  get planner(): StatementPlanner {
+    return this.plans.planner;
+  }
+
+  /** CURRENT_USER(): the definer while a stored program runs with the definer's privileges, else the login's account. */
+  get currentAccount(): string {
+    return this.access.account ?? this.login.account;
+  }
+
+  get ownLocks(): OwnLocks | undefined {
+    return this.locks.hasTables || this.locks.backupName !== undefined ? this.locks : undefined;
+  }
+
+  get changeNotes(): ChangeNotes | undefined {
+    const { changeNotes, logsTexts } = this.state;
+    return logsTexts && changeNotes !== undefined ? withText(changeNotes, this.process.runningText()) : changeNotes;
+  }
+
+  get described(): CatalogSnapshot | undefined {
+    return this.statements.described;
+  }
+
+  checkKilled(): void {
+    this.process.checkKilled();
+  }
+
+  outliveKill(): void {
+    this.process.clearQueryKill();
+  }
+
+  schedulingGroup(): SchedulingGroup | undefined {
+    return this.process.turn?.share;
+  }
+
+  useDatabase(name: string): void {
+    this.login.limits?.checkPassword();
+    if (name === '') throw sqlErrors.noDb();
+    this.access.checkDatabase(name);
+    if (!this.planner.hasDatabase(name)) throw sqlErrors.badDb(name);
+    this.access.enter(name);
+    this.state.useDatabase(name);
+  }
+
+  /** Returns a buffer for rows that outlive their statement. It is closed with the session at the latest. */
+  holdRows(types: readonly FieldType[]): SpillableRowBuffer {
+    const rows = new SpillableRowBuffer(types, this.server.memory.lasting, () => this.#heldRows.delete(rows));
+    this.#heldRows.add(rows);
+    return rows;
+  }
+
+  /** Ends a statement with an OK packet. */
+  ok(answer: Answer, affectedRows = 0, info = ''): void {
+    this.state.rowCount = affectedRows;
+    answer.writer.ok({ affectedRows, lastInsertId: 0, warnings: this.state.warningCount, info }, answer.more);
+  }
+
+  /** COM_RESET_CONNECTION. */
+  async reset(): Promise<void> {
+    const released = this.xa.leave();
+    await this.transaction.rollback();
+    await released;
+    await this.#releaseLocks();
+    await this.plans.dropTemporaryTables();
+    this.prepared.clear();
+    this.handlers.clear();
+    this.gtidNext.reset();
+    this.state.reset();
+    // As in MySQL, the server's character sets apply from here on. Client libraries set theirs again.
+    this.state.resultCollationId = undefined;
+    applyClientFlags(this.state, this.identity);
+  }
+
+  close(): ValueOrPromise<void> {
+    this.process.close();
+    const leftXa = this.xa.leave();
+    this.locks.close();
+    this.state.forgetUserVariables();
+    this.prepared.clear();
+    this.planRunner.waits.interrupt();
+    const released = chain(
+      forEachSequentially([...this.#heldRows], (rows) => rows.close()),
+      () => this.#releaseLocks(),
+    );
+    const ended = chain(released, () => chain(this.transaction.rollback(), () => this.plans.dropTemporaryTables()));
+    return chain(ended, () => leftXa);
+  }
+
+  /** Releases user-level locks, table locks and server locks. */
+  #releaseLocks(): ValueOrPromise<unknown> {
+    const { clusterLocks, userLocks } = this.server;
+    const released = (clusterLocks ?? userLocks).releaseAll(this.identity.connectionId);
+    return this.locks.isEmpty ? released : chain(released, () => this.locks.unlockAll());
+  }
+}

@@ -1,0 +1,76 @@
+/**
+ * Decides when a statement's operators spill to disk. By default, they may use the memory that the server has
+ * available. A session can set lower limits with MySQL's variables: sort_buffer_size for sorts, join_buffer_size for
+ * joins, and tmp_table_size and max_heap_table_size for the rest. These are ignored while they have their default
+ * values.
+ */
+
+import { defined, type TemporaryFile, type TemporaryFiles } from '../../../base/index.ts';
+import type { SpillSpace, SpillUse } from '../../../engine/index.ts';
+import type { MemoryAccount } from '../../statement/memory-account.ts';
+import { findVariable } from '../variables/variable-definition.ts';
+import type { SessionVariables } from '../variables/variable-store.ts';
+
+/** The share of its quota that a statement uses before spilling. The rest is for operators that cannot spill. */
+const SOFT_SHARE = 0.5;
+
+/** The share of the quota that an operator may always hold, because less is not worth a file. */
+const MIN_SHARE = 1 / 32;
+const MAX_MIN_BYTES = 4 * 1024 * 1024;
+
+const LIMITS: Readonly<Record<SpillUse, readonly string[]>> = {
+  sort: ['sort_buffer_size'],
+  join: ['join_buffer_size'],
+  table: ['tmp_table_size', 'max_heap_table_size'],
+  loops: [],
+};
+
+export class StatementSpill implements SpillSpace {
+  readonly #files: TemporaryFiles;
+  readonly #account: MemoryAccount;
+  readonly #quotaBytes: number;
+  readonly #variables: SessionVariables;
+  /** Returns the statement's current memory use. */
+  readonly #heldBytes: () => number;
+  readonly #limits = new Map<SpillUse, number>();
+
+  constructor(
+    files: TemporaryFiles,
+    account: MemoryAccount,
+    quotaBytes: number,
+    variables: SessionVariables,
+    heldBytes: () => number,
+  ) {
+    this.#files = files;
+    this.#account = account;
+    this.#quotaBytes = quotaBytes;
+    this.#variables = variables;
+    this.#heldBytes = heldBytes;
+  }
+
+  isDue(use: SpillUse, heldBytes: number, moreBytes: number): boolean {
+    const wanted = heldBytes + moreBytes;
+    if (wanted > this.#limitOf(use)) return true;
+    if (wanted < Math.min(this.#quotaBytes * MIN_SHARE, MAX_MIN_BYTES)) return false;
+    return this.#heldBytes() + moreBytes > this.#quotaBytes * SOFT_SHARE || this.#account.isTight(moreBytes);
+  }
+
+  #limitOf(use: SpillUse): number {
+    let limit = this.#limits.get(use);
+    if (limit === undefined) {
+      limit = Math.min(...LIMITS[use].map((name) => this.#setting(name)));
+      this.#limits.set(use, limit);
+    }
+    return limit;
+  }
+
+  #setting(name: string): number {
+    const definition = defined(findVariable(name), name);
+    const value = this.#variables.get(definition);
+    return value === definition.default ? Number.POSITIVE_INFINITY : Number(value);
+  }
+
+  create(): TemporaryFile {
+    return this.#files.create();
+  }
+}

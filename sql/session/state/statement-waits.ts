@@ -1,0 +1,213 @@
+/**
+ * Implements waits inside expressions by restarting the statement. Expressions are evaluated synchronously, so they
+ * cannot pause and resume. A call that waits (SLEEP, GET_LOCK) or takes long (BENCHMARK) therefore interrupts the
+ * statement. When the wait ends, its result is recorded, the statement's effects on the session are undone, and the
+ * statement runs again from the start. In that run, the n-th such call returns the n-th recorded result instead of
+ * waiting.
+ */
+
+import { type Env, Task, type TaskOwner } from '../../../base/index.ts';
+import { StatementSuspended, sqlErrors } from '../../../engine/index.ts';
+import { statementDeadline } from '../../statement/frame.ts';
+import { MAX_WAIT_MS } from '../../statement/limits.ts';
+import type { UserLocks } from '../cluster/user-locks.ts';
+import { RepeatedCalls } from './repeated-calls.ts';
+
+/** The session of the waiting statement. */
+export interface WaitingSession extends TaskOwner {
+  /** Throws 1317 when the statement was killed. */
+  checkKilled(): void;
+  /**
+   * Records effects on the session until the returned function is called. That returns a function that replays them.
+   */
+  record(): () => () => void;
+}
+
+/** The result of a wait. */
+type Answer = number | string | Uint8Array | null;
+
+export class StatementWaits {
+  readonly #env: Env;
+  readonly #session: WaitingSession;
+  readonly #answers: Answer[] = [];
+  /** The effects of calls that ran while the statement was suspended, by sequence number. */
+  #effects: Map<number, () => void> | undefined;
+  #cursor = 0;
+  /** The statement's deadline in monotonic milliseconds, or 0 if it has none. */
+  #deadlineMs = 0;
+  /** The statement timed out while it waited. */
+  isOverdue = false;
+  /** Ends the current wait early, when the statement is killed. */
+  #wake: (() => void) | undefined;
+  #isSleeping = false;
+  /** KILL interrupted a SLEEP. All later SLEEP calls return 1 immediately. */
+  wasWokenUp = false;
+
+  constructor(env: Env, session: WaitingSession) {
+    this.#env = env;
+    this.#session = session;
+  }
+
+  /** Returns the waits for a nested statement. */
+  inner(): StatementWaits {
+    return new StatementWaits(this.#env, this.#session);
+  }
+
+  /** Resets the state for a new statement. */
+  clear(deadlineMs: number): void {
+    this.#deadlineMs = deadlineMs;
+    this.isOverdue = false;
+    this.wasWokenUp = false;
+    if (this.#answers.length > 0) this.#answers.length = 0;
+    this.#effects = undefined;
+    this.#cursor = 0;
+  }
+
+  /** Rewinds to the first call, for a restart of the same statement. */
+  restart(): void {
+    this.#cursor = 0;
+  }
+
+  /** The wait state for the process list. */
+  get stage(): string | undefined {
+    if (this.#isSleeping) return 'User sleep';
+    return this.#wake === undefined ? undefined : 'User lock';
+  }
+
+  interrupt(): void {
+    if (this.#isSleeping) this.wasWokenUp = true;
+    this.#wake?.();
+  }
+
+  #known(): Answer | undefined {
+    const answer = this.#answers[this.#cursor];
+    if (answer !== undefined) this.#cursor++;
+    return answer;
+  }
+
+  sleep(seconds: number): number {
+    const known = this.#known();
+    if (known !== undefined) return Number(known);
+    if (this.wasWokenUp) return this.#answer(1);
+    this.#isSleeping = true;
+    return this.#suspend(seconds * 1000, 1, () => () => undefined);
+  }
+
+  getLock(locks: UserLocks, name: string, connectionId: number, timeoutSeconds: number): number {
+    const known = this.#known();
+    if (known !== undefined) return Number(known);
+    if (locks.tryTake(name, connectionId)) return this.#answer(1);
+    if (timeoutSeconds === 0) return this.#answer(0);
+    if (locks.wouldDeadlock(name, connectionId)) throw sqlErrors.userLockDeadlock();
+    const timeoutMs = timeoutSeconds < 0 ? MAX_WAIT_MS : timeoutSeconds * 1000;
+    return this.#suspend(timeoutMs, 0, (granted) => locks.wait(name, connectionId, () => granted(1)));
+  }
+
+  /** Returns the result of `act`, which runs only once, however often the statement restarts. */
+  once(act: () => number | null): number | null {
+    const known = this.#known();
+    return known === undefined ? this.#answer(act()) : (known as number | null);
+  }
+
+  /** Calls `action` `times` times. If that takes long, most calls are made while the statement is suspended. */
+  repeat(times: number, action: () => void): void {
+    const own = this.#cursor;
+    if (this.#known() !== undefined) {
+      this.#effects?.get(own)?.();
+      return;
+    }
+    this.#answer(0);
+    const task = new Task(this.#env, this.#session, statementDeadline(this.#deadlineMs));
+    // Waits inside one call use the following sequence numbers, and their results are discarded before the next call.
+    const calls = new RepeatedCalls(
+      times,
+      () => {
+        this.#cursor = own + 1;
+        action();
+        if (this.#answers.length > own + 1) this.#answers.length = own + 1;
+      },
+      task,
+      this.#env.clock,
+    );
+    const stop = this.#session.record();
+    const isOver = (): void => {
+      this.#cursor = own + 1;
+      this.#effects ??= new Map();
+      this.#effects.set(own, stop());
+    };
+    let pending: Promise<void> | undefined;
+    try {
+      pending = calls.runSlice();
+    } catch (error) {
+      isOver();
+      throw error;
+    }
+    if (pending !== undefined) throw new StatementSuspended(this.#finish(calls, task, pending).finally(isOver));
+    isOver();
+    this.#effects?.get(own)?.();
+  }
+
+  async #finish(calls: RepeatedCalls, task: Task, first: Promise<void>): Promise<void> {
+    for (let pending: Promise<void> | undefined = first; pending !== undefined; pending = calls.runSlice()) {
+      await pending;
+      task.checkInterrupted();
+    }
+  }
+
+  /**
+   * Suspends the statement until `request` resolves, and returns its result after the restart. KILL aborts the signal.
+   */
+  ask<Value extends Answer>(request: (signal: AbortSignal) => Promise<Value>): Value {
+    const known = this.#known();
+    if (known !== undefined) return known as Value;
+    const controller = new AbortController();
+    this.#wake = () => controller.abort();
+    const ready = request(controller.signal).then(
+      (answer) => {
+        this.#wake = undefined;
+        this.#answers.push(answer);
+      },
+      (error: unknown) => {
+        this.#wake = undefined;
+        throw error;
+      },
+    );
+    throw new StatementSuspended(ready);
+  }
+
+  #answer<Value extends number | null>(value: Value): Value {
+    this.#answers.push(value);
+    this.#cursor++;
+    return value;
+  }
+
+  /**
+   * Suspends the statement. The result is 0 after `wantedMs`, `interrupted` after KILL or the deadline, or the value
+   * passed to `granted`. `start` returns a function that cancels the wait.
+   */
+  #suspend(wantedMs: number, interrupted: number, start: (granted: (value: number) => void) => () => void): never {
+    const leftMs = this.#deadlineMs === 0 ? MAX_WAIT_MS : Math.max(0, this.#deadlineMs - this.#env.clock.monotonicMs());
+    const timeoutMs = Math.min(wantedMs, leftMs, MAX_WAIT_MS);
+    const isShortened = wantedMs > leftMs;
+    const ready = new Promise<void>((resolve) => {
+      const finish = (value: number): void => {
+        timer.cancel();
+        this.#isSleeping = false;
+        this.#wake = undefined;
+        this.#answers.push(value);
+        resolve();
+      };
+      const giveUp = start((value) => finish(value));
+      const timer = this.#env.timers.after(timeoutMs, () => {
+        giveUp();
+        if (isShortened) this.isOverdue = true;
+        finish(isShortened ? interrupted : 0);
+      });
+      this.#wake = () => {
+        giveUp();
+        finish(interrupted);
+      };
+    });
+    throw new StatementSuspended(ready);
+  }
+}

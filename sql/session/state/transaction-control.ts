@@ -1,0 +1,828 @@
+/**
+ * Controls a session's transaction: lazy start, savepoints, statement rollback and statement retry. A session has one
+ * storage transaction at a time.
+ *
+ * REPEATABLE READ reads at the time of the transaction's first consistent read, which may come after its first lock.
+ * READ COMMITTED and READ UNCOMMITTED take a new timestamp for each statement. SERIALIZABLE reads the newest rows with
+ * shared locks. Reads always include the transaction's own writes. Writes use pessimistic locks at `forUpdateTs`, which
+ * is new for each attempt of a statement.
+ */
+
+import {
+  type ActiveFeatures,
+  chain,
+  defined,
+  type InterruptibleWaits,
+  isPromise,
+  type Key,
+  NO_TS,
+  type Timers,
+  type Tracer,
+  type Ts,
+  type ValueOrPromise,
+  withFinally,
+  yieldNow,
+} from '../../../base/index.ts';
+import { type SqlError, sqlErrors } from '../../../engine/index.ts';
+import type {
+  Checkpoint,
+  Reader,
+  ReadOptions,
+  Snapshot,
+  Spill,
+  Storage,
+  Transaction,
+} from '../../../tikv-lite/index.ts';
+import { type TextNote, writeBinlogNote, type XaNote } from '../../schema/catalog/binlog-records.ts';
+import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
+import type { ServerLocks } from '../../schema/catalog/server-locks.ts';
+import { LockingReader } from '../../schema/table/locking-reader.ts';
+import { RepairedView } from '../../schema/table/repaired-view.ts';
+import { StatementLocks } from '../../schema/table/statement-locks.ts';
+import { changesCluster, type RoutedStorage } from '../../schema/temporary/routed-storage.ts';
+import {
+  type ExecutablePlan,
+  type IndexedTable,
+  type RowCounts,
+  SchemaMoved,
+  type StatementTransaction,
+} from '../../statement/statement-context.ts';
+import type { HeldLocks } from './held-locks.ts';
+import { MAX_SAVEPOINTS } from './limits.ts';
+import { RowCountChanges, type RowCountMark } from './row-count-changes.ts';
+import type { OlderTransaction } from './statement-planner.ts';
+import { StatementScope } from './statement-scope.ts';
+
+export type IsolationLevel = 'READ-UNCOMMITTED' | 'READ-COMMITTED' | 'REPEATABLE-READ' | 'SERIALIZABLE';
+
+export interface TransactionCharacteristics {
+  readonly isolation: IsolationLevel;
+  readonly readOnly: boolean;
+  /** Set by AS OF in START TRANSACTION or SET TRANSACTION. */
+  readonly past?: HistoricalRead | undefined;
+}
+
+/** The time at which a historical transaction reads both rows and schema. Such a transaction cannot write. */
+export interface HistoricalRead {
+  /** What chose the time. The last two last for one statement, including the functions that it calls. */
+  readonly origin: 'transaction' | 'tidb_snapshot' | 'clause' | 'tidb_read_staleness';
+  readonly ts: Ts;
+}
+
+/** The settings and services that the transaction gets from its session. */
+export interface TransactionSettings {
+  readonly tracer?: Tracer | undefined;
+  readonly timers: Timers;
+  autocommit(): boolean;
+  /** transaction_isolation and transaction_read_only. */
+  defaults(): TransactionCharacteristics;
+  /** tidb_snapshot, which cannot change during a transaction. */
+  snapshot(): HistoricalRead | undefined;
+  /** Returns the error for writes if the server is read-only and the account is not exempt. */
+  serverError(): SqlError | undefined;
+  lockWaitTimeoutMs(): number;
+  /** Returns the features that every process of the cluster supports. */
+  features(): ActiveFeatures;
+  /** The server-wide locks of FLUSH TABLES WITH READ LOCK, and the session's own explicit locks. */
+  readonly serverLocks: ServerLocks;
+  readonly heldLocks: Pick<HeldLocks, 'keepsOthersFromWriting' | 'patience'>;
+  /** The limit on the keys and values that a transaction writes. */
+  readonly maxBytes: number;
+  /** Where large transactions spill their writes. */
+  readonly spill?: Spill | undefined;
+  /** Throws error 1317 if the statement was killed, and 3024 if it has timed out. */
+  checkInterrupted(): void;
+  /** Makes the statements' waits interruptible. */
+  readonly waits: InterruptibleWaits;
+  /** Returns the latest schema known to this server. */
+  schema(): CatalogSnapshot;
+  /** See `StatementPlanner`. */
+  followSchema(ts: Ts): Promise<CatalogSnapshot> | undefined;
+  /** Returns which replicas serve non-locking reads, or undefined for the leaders. */
+  reads(): ReadOptions | undefined;
+  /** Called when `joined` replaces `transaction`. */
+  joined(transaction: Transaction, joined: Transaction): void;
+  /** Called when a transaction has ended, whether or not it committed. */
+  ended(transaction: Transaction): void;
+}
+
+type StartedPlan = Pick<ExecutablePlan, 'readTables' | 'writesOwnOnly' | 'locksReads' | 'columnarTables'>;
+
+interface Savepoint {
+  readonly name: string;
+  /** Undefined if the storage transaction had not begun yet, which means rolling back to its start. */
+  readonly checkpoint: Checkpoint | undefined;
+  readonly rowCounts: RowCountMark | undefined;
+  /** The transaction had not used a table yet. */
+  readonly isAtStart: boolean;
+}
+
+export class TransactionControl implements StatementTransaction {
+  /** The number of commits with changes so far. */
+  commits = 0;
+  /** The bytes written by all commits. */
+  writtenBytes = 0;
+  #storage: Storage;
+  readonly #settings: TransactionSettings;
+  readonly #checkInterrupted: () => void;
+  #explicit = false;
+  #characteristics: TransactionCharacteristics | undefined;
+  #next: Partial<TransactionCharacteristics> | undefined;
+  #transaction: Transaction | undefined;
+  /** The transaction whose commit is in progress. It is no longer the open one. */
+  #committing: Transaction | undefined;
+  #beginCheckpoint: Checkpoint | undefined;
+  #savepoints: Savepoint[] = [];
+  #rowCounts: RowCountChanges | undefined;
+  #temporaryChanges: Set<'created' | 'dropped'> | undefined;
+  /** The equivalent of InnoDB's read view, which all consistent reads of the transaction use. */
+  #view: Reader | undefined;
+  /** Replaces the view once the transaction has written indexed rows after opening it. */
+  #repairedView: RepairedView | undefined;
+  /** The view's timestamp, if it is not the transaction's start timestamp. */
+  #viewTs: Ts | undefined;
+  /** The schema at the view's timestamp, or at the transaction's start if there is no view yet. */
+  #pinned: CatalogSnapshot | undefined;
+  /** Ids of the tables that were read in the view. */
+  #readTables: Set<number> | undefined;
+  /** Reads happened without a storage transaction (READ COMMITTED): the transaction counts as started. */
+  #touched = false;
+  /** The state of the current statement. */
+  #statement = new StatementScope();
+  /** The time that the running statement has chosen for itself. */
+  #statementPast: HistoricalRead | undefined;
+
+  constructor(storage: Storage, settings: TransactionSettings) {
+    this.#storage = storage;
+    this.#settings = settings;
+    this.#checkInterrupted = () => settings.checkInterrupted();
+  }
+
+  /**
+   * Switches to a storage that includes the session's temporary tables. An open transaction is extended to cover them.
+   */
+  joinTemporary(storage: RoutedStorage): void {
+    this.#storage = storage;
+    const transaction = this.#transaction;
+    if (transaction === undefined) return;
+    const joined = storage.join(transaction);
+    if (this.#view !== undefined) this.#view = this.#view === transaction ? joined : storage.joinReader(this.#view);
+    this.#statement.reader = undefined;
+    this.#transaction = joined;
+    this.#settings.joined(transaction, joined);
+  }
+
+  /** Switches back to the plain storage. No transaction may be open. */
+  leaveTemporary(storage: Storage): void {
+    this.#storage = storage;
+  }
+
+  // ---- state ----------------------------------------------------------------------------------------------------------
+
+  get isAutocommit(): boolean {
+    return this.#statement.outer === undefined && !this.#explicit && this.#settings.autocommit();
+  }
+
+  get claimsAtCommit(): boolean {
+    return this.isAutocommit && this.#statement.attempt === 1;
+  }
+
+  get readsNewest(): boolean {
+    const { ts, locksReads } = this.#statement;
+    return ts === undefined && !locksReads && this.isAutocommit && this.#settings.reads() === undefined;
+  }
+
+  get locksReads(): boolean {
+    return this.#statement.locksReads;
+  }
+
+  get attempt(): number {
+    return this.#statement.attempt;
+  }
+
+  /** The time at which the open or next transaction reads, or undefined for the present. Every read follows it. */
+  get past(): HistoricalRead | undefined {
+    return this.#statementPast ?? (this.#characteristics ?? this.#next)?.past ?? this.#settings.snapshot();
+  }
+
+  /** The open transaction, if its view predates the latest schema. Its consistent reads then need their own plans. */
+  get behindSchema(): OlderTransaction | undefined {
+    const pinned = this.#pinned;
+    if (pinned === undefined || pinned.version === this.#settings.schema().version) return undefined;
+    const owner = this.#transaction;
+    if (owner === undefined || this.#view === undefined) return undefined;
+    return { pinned, owner, hasRead: (tableId) => this.#readTables?.has(tableId) === true };
+  }
+
+  /** The open storage transaction, or undefined until a statement needs one. */
+  get open(): Pick<Transaction, 'startTs' | 'activity'> | undefined {
+    return this.#transaction ?? this.#committing;
+  }
+
+  get viewTs(): Ts | undefined {
+    return this.#view === undefined ? this.past?.ts : (this.#viewTs ?? this.#transaction?.startTs);
+  }
+
+  get isCommitting(): boolean {
+    return this.#committing !== undefined;
+  }
+
+  get isolation(): IsolationLevel {
+    return this.#current().isolation;
+  }
+
+  /** SERVER_STATUS_IN_TRANS. */
+  get inTransaction(): boolean {
+    return this.#explicit || (!this.#settings.autocommit() && (this.#transaction !== undefined || this.#touched));
+  }
+
+  /** Whether the transaction was begun with BEGIN or XA START, and has not ended. */
+  get isExplicit(): boolean {
+    return this.#explicit;
+  }
+
+  get isReadOnly(): boolean {
+    return this.#current().readOnly || this.past !== undefined;
+  }
+
+  get lockWaitTimeoutMs(): number {
+    return this.#settings.lockWaitTimeoutMs();
+  }
+
+  get locksGaps(): boolean {
+    return !this.#readsCommitted();
+  }
+
+  get isDirty(): boolean {
+    return this.#transaction?.isDirty ?? false;
+  }
+
+  #current(): TransactionCharacteristics {
+    if (this.#characteristics !== undefined) return this.#characteristics;
+    const defaults = this.#settings.defaults();
+    this.#characteristics = this.#next === undefined ? defaults : { ...defaults, ...this.#next };
+    return this.#characteristics;
+  }
+
+  #readsCommitted(): boolean {
+    const { isolation } = this.#current();
+    return isolation === 'READ-COMMITTED' || isolation === 'READ-UNCOMMITTED';
+  }
+
+  // ---- statements -----------------------------------------------------------------------------------------------------
+
+  /** Starts a nested statement. It is part of the current one, but can be rolled back on its own. */
+  enterStatement(): void {
+    this.#statement = new StatementScope(this.#statement);
+  }
+
+  /** Ends a nested statement and returns to the outer one. */
+  leaveStatement(): void {
+    this.#statement.leaveReader();
+    this.#statement = defined(this.#statement.outer, 'a nested statement has an outer statement');
+  }
+
+  /** Starts a statement whose plan matches the current schema. */
+  startStatement(plan: StartedPlan = {}, isExpression = false): void {
+    const { readTables, writesOwnOnly } = plan;
+    this.#statement.writesOwnOnly = writesOwnOnly === true;
+    this.#statement.canRetryCommit = plan.locksReads !== undefined;
+    this.#statement.lockedAt = undefined;
+    this.#statement.leaveReader();
+    this.#statement.schemaVersion = this.#settings.schema().version;
+    this.#statement.forUpdateTs = undefined;
+    this.#statement.attempt = 1;
+    this.#statement.hasWaited = false;
+    this.#statement.ts = this.past?.ts;
+    this.#statement.checkpoint = this.#transaction?.checkpoint(
+      this.#statement.outer === undefined && this.#savepoints.length === 0,
+    );
+    if (this.isAutocommit) this.#characteristics = undefined;
+    else if (readTables !== undefined) this.#noteReads(readTables);
+    this.#statement.locksReads = this.#statement.ts === undefined && this.#locksReadsOf(plan, isExpression);
+  }
+
+  /** InnoDB's rules. A query in a trigger or function locks only if the statement that has invoked it does. */
+  #locksReadsOf({ locksReads, columnarTables }: StartedPlan, isExpression: boolean): boolean {
+    if (locksReads !== undefined) return locksReads === 'always' || !this.#readsCommitted();
+    const { outer } = this.#statement;
+    if (outer !== undefined) return outer.locksReads && (isExpression || this.isolation === 'SERIALIZABLE');
+    // Locks that end with the statement are not worth giving up a columnar replica for.
+    if (this.isAutocommit) return isExpression && (columnarTables?.length ?? 0) === 0;
+    return isExpression || this.isolation === 'SERIALIZABLE';
+  }
+
+  #noteReads(tables: readonly number[]): void {
+    this.#readTables ??= new Set();
+    for (const table of tables) this.#readTables.add(table);
+  }
+
+  /** Returns `value` after a wait. Throws SchemaMoved if the schema has changed since the statement was planned. */
+  #planned<T>(value: T): T {
+    if (this.#settings.schema().version !== this.#statement.schemaVersion) throw new SchemaMoved();
+    return value;
+  }
+
+  acceptSchema(): void {
+    this.#statement.schemaVersion = this.#settings.schema().version;
+  }
+
+  /** Runs one statement as a historical transaction. */
+  readingAt(past: HistoricalRead, run: () => ValueOrPromise<void>): ValueOrPromise<void> {
+    const outer = this.#statementPast;
+    this.#statementPast = past;
+    return withFinally(run, () => {
+      this.#statementPast = outer;
+    });
+  }
+
+  consistentReader(): ValueOrPromise<Reader> {
+    if (this.#statement.ts !== undefined) {
+      this.#touched = true;
+      this.#statement.reader ??= this.#held(
+        this.#snapshot(this.#statement.ts, { ...this.#settings.reads(), isStale: true }),
+        this.#statement.readersLeft,
+      );
+      return this.#statement.reader;
+    }
+    if (this.#statement.reader !== undefined) return this.#statement.reader;
+    if (this.#statement.locksReads) return (this.#statement.reader = this.#lockingReader());
+    if (this.isAutocommit) {
+      if (this.#transaction !== undefined) return this.#transaction;
+    } else if (!this.#readsCommitted()) {
+      return this.#repairedView ?? this.#view ?? chain(this.#openView(), (view) => this.#planned(view));
+    }
+    this.#touched = true;
+    const statement = this.#statement.readersLeft;
+    const reader = chain(this.freshTs(), (ts): Reader => {
+      this.#planned(ts);
+      const own = this.#transaction;
+      if (own !== undefined) return own.currentReader(ts);
+      this.#statement.readTs = ts;
+      return this.#held(this.#snapshot(ts, this.#settings.reads()), statement);
+    });
+    this.#statement.reader = reader;
+    return reader;
+  }
+
+  #lockingReader(): ValueOrPromise<Reader> {
+    return chain(this.lockable(), (transaction) =>
+      chain(this.forUpdateTs(), (forUpdateTs) => {
+        const locks = new StatementLocks({ transaction, forUpdateTs, control: this, readsMore: false });
+        return new LockingReader(locks, { mode: 'shared' });
+      }),
+    );
+  }
+
+  noteWrite(table: IndexedTable, recordKey: Key): void {
+    const { viewTs } = this;
+    // A view that is opened later sees the same row versions that were locked, so it needs no repair.
+    if (viewTs === undefined) return;
+    this.#repairedView ??= new RepairedView({
+      transaction: () => defined(this.#transaction, 'a transaction has written'),
+      view: () => defined(this.#view, 'the read view is open'),
+      snapshot: this.#snapshot(viewTs, this.#settings.reads()),
+      yieldPoint: async () => {
+        await yieldNow(this.#settings.timers);
+        this.#checkInterrupted();
+      },
+    });
+    this.#repairedView.noteWrite(table, recordKey);
+  }
+
+  #rollBackTo(checkpoint: Checkpoint): void {
+    this.#transaction?.rollbackTo(checkpoint);
+    this.#repairedView?.rolledBackTo(checkpoint);
+  }
+
+  noteWait(): void {
+    this.#statement.hasWaited = true;
+  }
+
+  get committedReadTs(): Ts | undefined {
+    const transaction = this.#transaction;
+    if (this.#statement.locksReads) return undefined;
+    if (transaction !== undefined && (transaction.activity?.writeCount ?? 1) > 0) return undefined;
+    const { ts, readTs } = this.#statement;
+    if (ts !== undefined) return ts;
+    if (this.isAutocommit && transaction !== undefined) return transaction.startTs;
+    return this.#readsCommitted() || this.isAutocommit ? readTs : this.viewTs;
+  }
+
+  #openView(): ValueOrPromise<Reader> {
+    const transaction = this.#transaction;
+    const { outerReadTs } = this.#statement;
+    if (outerReadTs !== undefined) {
+      return chain(transaction ?? this.#begin(), (begun) => {
+        this.#viewTs = outerReadTs;
+        this.#view ??= begun.currentReader(outerReadTs);
+        return this.#view;
+      });
+    }
+    if (transaction === undefined) return chain(this.#begin(), (begun) => (this.#view ??= begun));
+    return chain(this.freshTs(), (ts) => {
+      if (this.#view !== undefined) return this.#view;
+      const schema = this.#settings.schema();
+      if (ts < schema.since) return this.#openView();
+      this.#pinned = schema;
+      this.#viewTs = ts;
+      this.#view = transaction.currentReader(ts);
+      return this.#view;
+    });
+  }
+
+  /** Protects the snapshot from garbage collection until the statement ends. */
+  #held(snapshot: Snapshot, statement: number): Snapshot {
+    if (statement === this.#statement.readersLeft) this.#statement.release = snapshot.hold();
+    return snapshot;
+  }
+
+  #snapshot(ts: Ts, reads: ReadOptions | undefined): Snapshot {
+    return this.#storage.snapshot(ts, { ...reads, checkInterrupted: this.#checkInterrupted });
+  }
+
+  /** Gets a new timestamp. The wait ends if the statement is killed or times out. */
+  freshTs(): ValueOrPromise<Ts> {
+    return this.#settings.waits.until(this.#storage.currentTs(), this.#checkInterrupted);
+  }
+
+  getLatest(key: Key): ValueOrPromise<Uint8Array | undefined> {
+    const value = this.#storage.getLatest(key, this.#checkInterrupted);
+    return isPromise(value) ? value.then((late) => this.#planned(late)) : value;
+  }
+
+  lockable(): ValueOrPromise<Transaction> {
+    return this.#transaction ?? this.#begin();
+  }
+
+  refuseWhenReadOnly(): void {
+    if (this.#settings.heldLocks.keepsOthersFromWriting) throw sqlErrors.cantUpdateWithReadLock();
+    const error = this.#settings.serverError();
+    if (error !== undefined) throw error;
+    if (this.isReadOnly) throw sqlErrors.cantExecuteInReadOnlyTransaction();
+  }
+
+  writable(): ValueOrPromise<Transaction> {
+    if (this.#statement.writesOwnOnly) return this.lockable();
+    this.refuseWhenReadOnly();
+    const { serverLocks, heldLocks } = this.#settings;
+    if (serverLocks.isClosed) return serverLocks.untilOpen(heldLocks.patience).then(() => this.writable());
+    return this.lockable();
+  }
+
+  get continuesTransaction(): boolean {
+    return this.#statement.attempt === 1 && this.#statement.checkpoint !== undefined;
+  }
+
+  forUpdateTs(): ValueOrPromise<Ts> {
+    if (this.#statement.forUpdateTs === undefined) {
+      const { attempt, checkpoint, hasWaited } = this.#statement;
+      const begunHere = attempt === 1 && checkpoint === undefined && !hasWaited ? this.#transaction : undefined;
+      const ts = begunHere?.startTs ?? this.freshTs();
+      const scope = this.#statement;
+      scope.forUpdateTs = chain(ts, (ready) => (scope.lockedAt = this.#planned(ready)));
+    }
+    return this.#statement.forUpdateTs as ValueOrPromise<Ts>;
+  }
+
+  #begin(): ValueOrPromise<Transaction> {
+    return chain(this.freshTs(), (ts) => {
+      if (this.#transaction !== undefined) return this.#transaction;
+      const schema = this.#settings.schema();
+      // The schema changed while the timestamp was being fetched, so the schema at that timestamp is unknown. Get a new
+      // one.
+      if (ts < schema.since) return this.#begin();
+      const transaction = this.#storage.begin(ts, {
+        mode: 'pessimistic',
+        maxMemoryBytes: this.#settings.maxBytes,
+        spill: this.#settings.spill,
+        reads: this.#settings.reads(),
+        features: this.#settings.features(),
+        lockWaitTimeoutMs: this.#settings.lockWaitTimeoutMs,
+        checkInterrupted: this.#checkInterrupted,
+      });
+      this.#transaction = transaction;
+      this.#pinned = schema;
+      this.#beginCheckpoint = transaction.checkpoint();
+      return transaction;
+    });
+  }
+
+  /** Ends a successful statement, and commits it in autocommit mode. Throws TransactionError. */
+  finishStatement(): ValueOrPromise<void> {
+    const { outer, canRetryCommit } = this.#statement;
+    this.#statement.leaveReader();
+    if (outer !== undefined) return undefined;
+    // Range locks are rarely in the way, so an autocommit statement first leaves the check to its commit.
+    const announced = canRetryCommit && this.claimsAtCommit ? undefined : this.#transaction?.ranges?.announceWrites();
+    if (!this.isAutocommit) return announced;
+    return isPromise(announced) ? announced.then(() => this.#commitStatement()) : this.#commitStatement();
+  }
+
+  #commitStatement(): ValueOrPromise<void> {
+    this.#next = undefined;
+    if (this.#transaction === undefined) return this.#forget();
+    // Locks of a statement without writes protect nothing after it, so whether they were lost does not matter.
+    if (this.#transaction.sizeBytes === 0) this.#transaction.ranges?.forgetSince(NO_TS);
+    return this.#transaction.isDirty ? this.commit() : this.rollback();
+  }
+
+  /** Undoes a failed statement's changes. An explicit transaction stays open. */
+  rollbackStatement(): ValueOrPromise<void> {
+    this.#statement.leaveReader();
+    if (this.isAutocommit) return this.rollback();
+    this.#rollBackTo(this.#statementStart());
+  }
+
+  /** Undoes the statement's changes so that it can run again on newer data. */
+  prepareRedo(): void {
+    const { lockedAt } = this.#statement;
+    if (lockedAt !== undefined) this.#transaction?.ranges?.forgetSince(lockedAt);
+    this.#statement.attempt++;
+    this.#statement.forUpdateTs = undefined;
+    this.#statement.leaveReader();
+    this.#rollBackTo(this.#statementStart());
+  }
+
+  #statementStart(): Checkpoint {
+    return (this.#statement.checkpoint ?? this.#beginCheckpoint) as Checkpoint;
+  }
+
+  // ---- transactions ---------------------------------------------------------------------------------------------------
+
+  /**
+   * BEGIN. The caller has committed any open transaction. `snapshot` opens the read view now, and applies only in
+   * REPEATABLE READ.
+   */
+  start(options: {
+    readonly readOnly?: boolean | undefined;
+    readonly snapshot: boolean;
+    readonly past?: HistoricalRead | undefined;
+  }): ValueOrPromise<void> {
+    this.#explicit = true;
+    const { readOnly, past } = options;
+    this.#characteristics = {
+      ...this.#settings.defaults(),
+      ...this.#next,
+      ...(readOnly === undefined ? {} : { readOnly }),
+      ...(past === undefined ? {} : { past }),
+    };
+    this.#next = undefined;
+    if (options.snapshot && this.past === undefined && this.#characteristics.isolation === 'REPEATABLE-READ')
+      return chain(this.#openView(), () => this.#pinExactly());
+  }
+
+  /** Pins the exact schema at the view's timestamp, including recent changes by other servers. */
+  #pinExactly(): Promise<void> | undefined {
+    const view = this.#view;
+    return this.#settings.followSchema(defined(this.viewTs, 'the read view is open'))?.then((schema) => {
+      if (this.#view === view) this.#pinned = schema;
+    });
+  }
+
+  /** SET TRANSACTION without a scope, which applies to the next transaction. Throws error 1568 inside a transaction. */
+  setNext(next: Partial<TransactionCharacteristics>): void {
+    if (this.inTransaction) throw sqlErrors.cantChangeTxCharacteristics();
+    this.#next = { ...this.#next, ...next };
+    this.#characteristics = undefined;
+  }
+
+  /** Throws TransactionError; the transaction is over in any case. */
+  commit(): ValueOrPromise<void> {
+    const transaction = this.#transaction;
+    this.#forget();
+    if (transaction === undefined) return undefined;
+    return this.#end(transaction, () => (transaction.isDirty ? this.#commit(transaction) : transaction.commit()));
+  }
+
+  #commit(transaction: Transaction): ValueOrPromise<unknown> {
+    const { tracer } = this.#settings;
+    return tracer === undefined
+      ? this.#commitNow(transaction)
+      : tracer.span('commit', {}, () => this.#commitNow(transaction));
+  }
+
+  #commitNow(transaction: Transaction): ValueOrPromise<unknown> {
+    const { serverLocks } = this.#settings;
+    this.commits++;
+    this.writtenBytes += transaction.sizeBytes;
+    if (!changesCluster(transaction)) return transaction.commit();
+    if (!serverLocks.enterCommit()) return this.#commitWhenOpen(transaction);
+    let committed: ValueOrPromise<unknown>;
+    try {
+      committed = transaction.commit();
+    } catch (error) {
+      serverLocks.leaveCommit();
+      throw error;
+    }
+    if (!isPromise(committed)) {
+      serverLocks.leaveCommit();
+      return committed;
+    }
+    this.#committing = transaction;
+    return committed.finally(() => {
+      serverLocks.leaveCommit();
+      this.#committing = undefined;
+    });
+  }
+
+  /**
+   * Waits for the global read lock to be released, and then commits. If the wait fails, the transaction is rolled back.
+   */
+  async #commitWhenOpen(transaction: Transaction): Promise<void> {
+    const { serverLocks, heldLocks } = this.#settings;
+    this.#committing = transaction;
+    try {
+      await serverLocks.untilOpen(heldLocks.patience, 'Waiting for commit lock');
+    } catch (error) {
+      await transaction.rollback();
+      throw error;
+    } finally {
+      this.#committing = undefined;
+    }
+    await this.#commit(transaction);
+  }
+
+  rollback(): ValueOrPromise<void> {
+    const transaction = this.#transaction;
+    this.#rowCounts?.undo();
+    this.#forget();
+    return transaction === undefined ? undefined : this.#end(transaction, () => transaction.rollback());
+  }
+
+  /** Runs the commit or rollback, and then reports the end of the transaction, whatever the outcome. */
+  #end(transaction: Transaction, last: () => ValueOrPromise<unknown>): ValueOrPromise<void> {
+    const ended = (): void => this.#settings.ended(transaction);
+    let outcome: ValueOrPromise<unknown>;
+    try {
+      outcome = last();
+    } catch (error) {
+      ended();
+      throw error;
+    }
+    if (isPromise(outcome)) return outcome.then(ended, rethrowAfter(ended));
+    ended();
+    return undefined;
+  }
+
+  noteRowCount(statistics: RowCounts, tableId: number, rows: number): void {
+    this.#rowCounts ??= new RowCountChanges();
+    this.#rowCounts.note(statistics, tableId, rows);
+  }
+
+  noteTemporaryTable(change: 'created' | 'dropped'): void {
+    if (this.isAutocommit) return;
+    this.#temporaryChanges ??= new Set();
+    this.#temporaryChanges.add(change);
+  }
+
+  /** Returns the warnings about what a rollback of the transaction leaves in place. */
+  rollbackWarnings(): readonly SqlError[] {
+    const changes = this.#temporaryChanges;
+    return [
+      ...(changes?.has('created') === true ? [sqlErrors.createdTemporaryTablesRemain()] : []),
+      ...(changes?.has('dropped') === true ? [sqlErrors.droppedTemporaryTablesRemain()] : []),
+    ];
+  }
+
+  /** Discards the settings of SET TRANSACTION. COMMIT and ROLLBACK do this even if no transaction was started. */
+  forgetNext(): void {
+    this.#next = undefined;
+  }
+
+  /** Begins the next transaction like the one that just ended (AND CHAIN). */
+  startLike(previous: TransactionCharacteristics): void {
+    this.#explicit = true;
+    this.#characteristics = previous;
+  }
+
+  characteristics(): TransactionCharacteristics {
+    return this.#current();
+  }
+
+  #forget(): void {
+    this.#transaction = undefined;
+    this.#view = undefined;
+    this.#repairedView = undefined;
+    this.#viewTs = undefined;
+    this.#pinned = undefined;
+    this.#readTables = undefined;
+    this.#beginCheckpoint = undefined;
+    this.#statement.checkpoint = undefined;
+    this.#statement.leaveReader();
+    this.#statement.forUpdateTs = undefined;
+    this.#characteristics = undefined;
+    this.#explicit = false;
+    this.#touched = false;
+    this.#temporaryChanges = undefined;
+    this.#rowCounts = undefined;
+    if (this.#savepoints.length > 0) this.#savepoints = [];
+  }
+
+  // ---- savepoints -----------------------------------------------------------------------------------------------------
+
+  /** Outside a transaction a savepoint would end with its own statement, so none is kept. */
+  savepoint(name: string): void {
+    if (this.isAutocommit) return;
+    const at = this.#findSavepoint(name);
+    if (at >= 0) this.#savepoints.splice(at, 1);
+    if (this.#savepoints.length >= MAX_SAVEPOINTS) throw sqlErrors.outOfResources();
+    const isAtStart = this.#transaction === undefined && !this.#touched && this.#statement.outer === undefined;
+    const [checkpoint, rowCounts] = [this.#transaction?.checkpoint(), this.#rowCounts?.mark()];
+    this.#savepoints.push({ name: name.toLowerCase(), checkpoint, rowCounts, isAtStart });
+  }
+
+  /** Logs a statement as text between the row events. It is omitted if no rows precede it. */
+  noteStatement(note: TextNote): void {
+    const transaction = this.#transaction;
+    if (transaction === undefined || (transaction.activity?.writeCount ?? 0) === 0) return;
+    transaction.beginStatement();
+    writeBinlogNote(transaction, transaction.nextOrder(), note);
+  }
+
+  /** Detaches the open transaction from the session, for XA PREPARE. */
+  handOver(): Transaction | undefined {
+    const transaction = this.#transaction;
+    this.#forget();
+    return transaction;
+  }
+
+  /** Runs a step of an XA transaction that the global read lock blocks like a commit. Throws errors 1205 and 1223. */
+  async asCommit<T>(step: () => Promise<T>): Promise<T> {
+    const { serverLocks, heldLocks } = this.#settings;
+    if (heldLocks.keepsOthersFromWriting) throw sqlErrors.cantUpdateWithReadLock();
+    while (!serverLocks.enterCommit()) await serverLocks.untilOpen(heldLocks.patience, 'Waiting for commit lock');
+    try {
+      return await step();
+    } finally {
+      serverLocks.leaveCommit();
+    }
+  }
+
+  /** Attaches a detached transaction in order to commit or roll it back. No other may be open. */
+  takeOver(transaction: Transaction | undefined): void {
+    this.#explicit = true;
+    this.#transaction = transaction;
+  }
+
+  /** Adds the XA metadata record for the binlog, just before the commit. */
+  noteBranch(note: XaNote): void {
+    const transaction = this.#transaction;
+    if ((transaction?.activity?.writeCount ?? 0) > 0) writeBinlogNote(transaction as Transaction, 0, note);
+  }
+
+  /** Gives a function or trigger its own savepoint scope. Returns the function that ends the scope. */
+  enterProgram(): () => void {
+    const outer = this.#savepoints;
+    this.#savepoints = [];
+    return () => {
+      this.#savepoints = outer;
+    };
+  }
+
+  hasSavepoint(name: string): boolean {
+    return this.#findSavepoint(name) >= 0;
+  }
+
+  /** Locks are kept, unless the savepoint precedes the transaction's first access to a table. Throws 1305. */
+  rollbackToSavepoint(name: string): ValueOrPromise<void> {
+    const at = this.#requireSavepoint(name);
+    const savepoint = this.#savepoints[at];
+    this.#savepoints.length = at + 1;
+    if (savepoint?.isAtStart === true) return this.#startOver();
+    this.#rowCounts?.undo(savepoint?.rowCounts);
+    this.#rollBackTo((savepoint?.checkpoint ?? this.#beginCheckpoint) as Checkpoint);
+  }
+
+  /** Rolls the storage transaction back, while the session's transaction stays open. */
+  #startOver(): ValueOrPromise<void> {
+    const kept = [this.#explicit, this.#characteristics, this.#savepoints, this.inTransaction] as const;
+    const temporaryChanges = this.#temporaryChanges;
+    const ended = this.rollback();
+    this.#temporaryChanges = temporaryChanges;
+    [this.#explicit, this.#characteristics, this.#savepoints, this.#touched] = kept;
+    return ended;
+  }
+
+  /** Forgets the savepoint and those after it. Throws 1305. */
+  releaseSavepoint(name: string): void {
+    this.#savepoints.length = this.#requireSavepoint(name);
+  }
+
+  #findSavepoint(name: string): number {
+    return this.#savepoints.findIndex((savepoint) => savepoint.name === name.toLowerCase());
+  }
+
+  #requireSavepoint(name: string): number {
+    const at = this.#findSavepoint(name);
+    if (at < 0) throw sqlErrors.spDoesNotExist('SAVEPOINT', name);
+    return at;
+  }
+}
+
+function rethrowAfter(action: () => void): (error: unknown) => never {
+  return (error) => {
+    action();
+    throw error;
+  };
+}

@@ -1,0 +1,70 @@
+/**
+ * Writes an XA transaction to the binlog when it is rolled back after XA PREPARE. MySQL's binlog contains the rows of
+ * such a transaction. Shoal's binlog is generated from committed writes, so it would miss them. A separate transaction
+ * therefore commits binlog metadata records that hold the before and after image of each row. Only the process that
+ * prepared the transaction has these rows. If another one rolls it back, the binlog does not mention it at all.
+ */
+
+import { type Key, type KeyRange, memoryShares } from '../../../base/index.ts';
+import { isRecordKey, tableIdOfKey } from '../../../engine/index.ts';
+import type { EarlierWrite, Transaction, TransactionOptions } from '../../../tikv-lite/index.ts';
+import {
+  binlogNotesOf,
+  movedNoteKey,
+  placeOfBinlogNote,
+  WRITES_FORMAT,
+  writeBinlogNote,
+  type XaNote,
+} from '../../schema/catalog/binlog-records.ts';
+import type { ServerContext } from './server-context.ts';
+
+const TABLES: KeyRange = { start: 't' as Key, end: 'u' as Key };
+const ROWS_PER_READ = 256;
+
+/** Returns whether the binlog format supports rolled-back XA transactions. */
+export function logsRolledBackXa({ logSettings }: Pick<ServerContext, 'logSettings'>): boolean {
+  return (logSettings?.kinds.eventFormat ?? 1) >= WRITES_FORMAT;
+}
+
+/** Returns the limits for the transaction that `logRolledBackXa` writes to. */
+export function limitsForLog({
+  env,
+  memory,
+  transactionBytes,
+}: ServerContext): Pick<TransactionOptions, 'maxMemoryBytes' | 'spill'> {
+  return {
+    maxMemoryBytes: transactionBytes,
+    spill: memory.files && { files: memory.files, memoryBytes: memoryShares(env.host).transactionKeysBytes },
+  };
+}
+
+/**
+ * Writes the binlog records to `told`, which must commit before the XA transaction releases its locks. Returns false if
+ * no rows were changed.
+ */
+export async function logRolledBackXa(told: Transaction, branch: Transaction, note: XaNote): Promise<boolean> {
+  const writes = branch.writes?.(TABLES) ?? [];
+  let rows: (readonly [Key, EarlierWrite])[] = [];
+  let count = 0;
+  const tell = async (): Promise<void> => {
+    const before = await told.batchGet(rows.map(([key]) => key));
+    for (const [key, { value, order = 0 }] of rows) {
+      writeBinlogNote(told, 0, { kind: 'image', key, value: before.get(key) });
+      writeBinlogNote(told, order, { kind: 'image', key, value: value ?? undefined });
+    }
+    count += rows.length;
+    rows = [];
+  };
+  for (const write of writes) {
+    const [key, { order }] = write;
+    if (order === undefined || !isRecordKey(key) || tableIdOfKey(key) === undefined) continue;
+    rows.push(write);
+    if (rows.length === ROWS_PER_READ) await tell();
+  }
+  await tell();
+  if (count === 0) return false;
+  for (const [key, { value }] of branch.writes?.(binlogNotesOf(branch.startTs)) ?? [])
+    if (value !== null && placeOfBinlogNote(key) !== undefined) told.put(movedNoteKey(key, told.startTs), value);
+  writeBinlogNote(told, 0, note);
+  return true;
+}

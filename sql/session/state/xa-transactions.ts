@@ -1,0 +1,479 @@
+/**
+ * Durable XA transactions. Each has a record in the KV store (`catalog/xa-records.ts`), which goes through these states:
+ *
+ * - 'active' reserves the XID in a cluster. A single server does that in memory.
+ * - 'preparing' is written before the prewrite, so that no lock that never expires exists without a record.
+ * - 'prepared' is written after the prewrite, within the schema lease under which the transaction ran.
+ * - 'committing' or 'rolling back' is the decision. Only one statement can write it, and only that one succeeds.
+ *
+ * The decision is then applied to the primary key and to the other locks, and the record is deleted. Any server may do
+ * that, several at once too. A record that is not yet 'prepared' is rolled back when its server has given it up or has
+ * lost its lease. Every server looks for such unfinished work once a second, and in the statements that meet it.
+ */
+
+import {
+  type Env,
+  type KvPair,
+  type Logger,
+  NO_TS,
+  nextKey,
+  type PeriodicTask,
+  physicalMsOf,
+  reportIfBug,
+  type Ts,
+} from '../../../base/index.ts';
+import { sqlErrors } from '../../../engine/index.ts';
+import type { PreparedLocks, Reader, Storage, Transaction, TransactionOptions } from '../../../tikv-lite/index.ts';
+import { LOST_NOTICE_MS, notifiedTask } from '../../../tikv-lite/index.ts';
+import { binlogNoteKey, encodeBinlogNote, type XaNote } from '../../schema/catalog/binlog-records.ts';
+import type { HeldTable } from '../../schema/catalog/metadata-locks.ts';
+import { commitMetadata } from '../../schema/catalog/metadata-transaction.ts';
+import { decodeGateway, gatewayKey } from '../../schema/catalog/schema-records.ts';
+import type { SchemaSync } from '../../schema/catalog/schema-sync.ts';
+import type { ServerLocks } from '../../schema/catalog/server-locks.ts';
+import {
+  isSameXid,
+  locksOf,
+  readXaRecord,
+  readXaRecords,
+  uniqueNameOf,
+  writeXaRecord,
+  type XaRecord,
+  type Xid,
+} from '../../schema/catalog/xa-records.ts';
+import { MAX_PREPARED_XA_TRANSACTIONS } from './limits.ts';
+
+const RECOVERY_INTERVAL_MS = 1000;
+/** A transaction that has been prepared for this long is reported in the log, once. */
+const OVERDUE_SECONDS = 60;
+
+/** An XA transaction that started on this server and has not ended. */
+export interface Branch {
+  readonly id: string;
+  readonly xid: Xid;
+  phase: 'active' | 'idle' | 'rollback only' | 'preparing' | 'prepared';
+  /** Whether it belongs to a session, so that other sessions of this server cannot end it. */
+  isAttached: boolean;
+  /** From XA PREPARE on, the storage transaction, if it has one. */
+  transaction?: Transaction | undefined;
+  /** It is prepared only in this server's memory, because the cluster has members of an earlier version. */
+  isVolatile?: boolean;
+  /** When it was prepared durably. */
+  preparedTs?: Ts | undefined;
+}
+
+export interface XaDecision {
+  readonly state: 'committing' | 'rolling back';
+  /** The binlog record of a commit. */
+  readonly note?: XaNote | undefined;
+  /** Adds writes to the transaction that stores the decision, which then has these limits. */
+  readonly log?: ((transaction: Transaction, prepared: Transaction) => Promise<void>) | undefined;
+  readonly limits?: Pick<TransactionOptions, 'maxMemoryBytes' | 'spill'> | undefined;
+}
+
+export interface XaTransactionsOptions {
+  readonly env: Env;
+  /** Its transactions commit within the gateway's lease only. */
+  readonly storage: Storage;
+  readonly gateways: Pick<SchemaSync, 'gatewayId' | 'registeredTs' | 'features'> | undefined;
+  readonly serverLocks: ServerLocks;
+  readonly address: string;
+  readonly logger: Logger | undefined;
+}
+
+export class XaTransactions {
+  /** The number of prepared transactions in the cluster and the age of the oldest, as of the last recovery round. */
+  summary = { count: 0, oldestSeconds: 0 };
+  readonly #options: XaTransactionsOptions;
+  /** By `uniqueNameOf`. */
+  readonly #branches = new Map<string, Branch>();
+  /** The XIDs that a statement on this server is deciding, with the number of such statements. */
+  readonly #deciding = new Map<string, number>();
+  readonly #rounds: PeriodicTask;
+  /** The number of record changes by this server, and its value before a round that found no record. */
+  #changes = 0;
+  #emptyAt = -1;
+  /** One notice per recovery round is enough, because gateways keep polling while they find records. */
+  #hasPublished = false;
+  /** The ids of the overdue transactions that are in the log. */
+  #reported = new Set<string>();
+  #isFailing = false;
+
+  constructor(options: XaTransactionsOptions) {
+    this.#options = options;
+    const round = (): Promise<void> | undefined =>
+      options.gateways === undefined && this.#emptyAt === this.#changes ? undefined : this.#recoveryRound();
+    const failed = (error: unknown): void => {
+      if (!this.#isFailing)
+        options.logger?.warn({ err: error }, 'failed to check for unfinished XA transactions; will retry');
+      this.#isFailing = true;
+    };
+    this.#rounds = notifiedTask({
+      timers: options.env.timers,
+      notices: options.storage.notices,
+      topics: ['xa'],
+      pollMs: RECOVERY_INTERVAL_MS,
+      delayMs: RECOVERY_INTERVAL_MS,
+      notifiedMs: () => (this.#emptyAt === this.#changes ? LOST_NOTICE_MS : RECOVERY_INTERVAL_MS),
+      round,
+      failed,
+    });
+  }
+
+  start(): void {
+    this.#rounds.startNow();
+  }
+
+  /** Prepared transactions stay in the store, except volatile ones. */
+  async close(): Promise<void> {
+    this.#rounds.close();
+    await this.#rounds.untilIdle();
+    for (const branch of [...this.#branches.values()]) {
+      if (branch.isVolatile === true) await branch.transaction?.rollback();
+      else if (branch.phase === 'prepared') this.#ended(branch, false);
+    }
+  }
+
+  // XA START.
+
+  /** Reserves the XID on this server. The caller must call `reserve` next. Throws error 1440. */
+  open(xid: Xid): Branch {
+    const name = uniqueNameOf(xid);
+    const known = this.#branches.get(name);
+    // Another gateway may have ended a prepared transaction since the last round. If not, `reserve` finds its record.
+    if (known !== undefined && (known.preparedTs === undefined || known.isAttached)) throw sqlErrors.xaerDupid();
+    const id = Buffer.from(this.#options.env.random.bytes(8)).toString('hex');
+    const branch: Branch = { id, xid, phase: 'active', isAttached: true };
+    if (known === undefined) this.#branches.set(name, branch);
+    return branch;
+  }
+
+  /** Reserves the XID in the cluster. Throws error 1440. After a failure the caller must call `forget`. */
+  async reserve(branch: Branch): Promise<void> {
+    const { xid } = branch;
+    const name = uniqueNameOf(xid);
+    const previous = this.#branches.get(name);
+    if (previous !== branch) {
+      if ((await this.#settled(xid)) !== undefined || !branch.isAttached) throw sqlErrors.xaerDupid();
+      if (previous !== undefined) this.#ended(previous, false);
+      if (this.#branches.has(name)) throw sqlErrors.xaerDupid();
+      this.#branches.set(name, branch);
+    }
+    for (;;) {
+      let isFree = false;
+      await this.#change(xid, (found, transaction) => {
+        isFree = found === undefined;
+        return found ?? (this.#options.gateways && this.#newRecord(branch, transaction));
+      });
+      if (isFree) return;
+      if ((await this.#settled(xid)) !== undefined) throw sqlErrors.xaerDupid();
+    }
+  }
+
+  /** Releases the XID of a transaction that ends without being prepared durably. If that fails, recovery does it. */
+  async forget(branch: Branch): Promise<void> {
+    if (!this.#remove(branch) || this.#options.gateways === undefined) return;
+    await this.#change(branch.xid, (found) => (found?.id === branch.id ? undefined : found)).catch(reportIfBug);
+  }
+
+  #newRecord({ id, xid }: Branch, { startTs }: Transaction): XaRecord {
+    const { address, gateways } = this.#options;
+    const gateway = gateways && { id: gateways.gatewayId, registeredTs: `${gateways.registeredTs}` };
+    return { id, xid, state: 'active', since: `${startTs}`, address, gateway, tables: [] };
+  }
+
+  // XA PREPARE.
+
+  /** Returns whether every store and gateway respects prepared transactions. */
+  async canBeDurable(): Promise<boolean> {
+    const { storage, gateways } = this.#options;
+    if ((await storage.prepared?.isSupported()) !== true) return false;
+    return gateways === undefined || (await gateways.features.isActive('durable-xa'));
+  }
+
+  /** Throws error 1401 if there are too many prepared transactions. */
+  async checkLimit(): Promise<void> {
+    if (this.summary.count + this.#branches.size < MAX_PREPARED_XA_TRANSACTIONS) return;
+    if ((await this.prepared()).length >= MAX_PREPARED_XA_TRANSACTIONS) throw sqlErrors.xaerRmerr();
+  }
+
+  /**
+   * Prepares `branch.transaction` durably. If this throws, the transaction is rolled back, unless the error is
+   * 'undetermined'.
+   */
+  async prepare(branch: Branch, tables: readonly HeldTable[]): Promise<void> {
+    const { transaction } = branch;
+    const hasWrites = (transaction?.activity?.writeCount ?? 0) > 0;
+    try {
+      await transaction?.prepare?.(async (locks) => {
+        await this.#advance(branch, { state: 'preparing', tables, locks: { ...locks, startTs: `${locks.startTs}` } });
+      });
+      branch.preparedTs = await this.#advance(branch, { state: 'prepared', tables, hasWrites });
+      branch.phase = 'prepared';
+    } catch (error) {
+      this.#remove(branch);
+      // If the record is not settled now, recovery does it.
+      await this.#settled(branch.xid).catch(reportIfBug);
+      transaction?.endPrepared?.(false);
+      throw error;
+    }
+  }
+
+  /** Changes the record of a transaction that is not prepared yet. Throws error 1402 if the record was lost. */
+  #advance(branch: Branch, change: Pick<XaRecord, 'state'> & Partial<XaRecord>): Promise<Ts | undefined> {
+    const { gateways } = this.#options;
+    return this.#change(branch.xid, (found, transaction) => {
+      const record = found ?? (gateways === undefined ? this.#newRecord(branch, transaction) : undefined);
+      // Under a later registration, DDL may have changed the tables without waiting for the transaction.
+      const isOwn = record?.id === branch.id && record.gateway?.registeredTs === gateways?.registeredTs.toString();
+      if (!isOwn || !isUnprepared(record)) throw sqlErrors.xaRbrollback();
+      return { ...record, ...change, since: `${transaction.startTs}` };
+    });
+  }
+
+  // XA COMMIT, XA ROLLBACK and XA RECOVER.
+
+  /** Returns the transaction with this XID if it is prepared only in memory and no session has it. */
+  volatile(xid: Xid): Branch | undefined {
+    const branch = this.#branches.get(uniqueNameOf(xid));
+    return branch?.isVolatile === true && !branch.isAttached && isSameXid(branch.xid, xid) ? branch : undefined;
+  }
+
+  /**
+   * Commits or rolls back a durably prepared transaction, and returns its record. `own` is the transaction if it is
+   * attached to the caller's session. Throws error 1397 if it is not prepared or another statement has decided first.
+   */
+  async decide(xid: Xid, decision: XaDecision, own: Branch | undefined): Promise<XaRecord> {
+    const name = uniqueNameOf(xid);
+    const branch = this.#branches.get(name);
+    if (branch?.preparedTs !== undefined && branch !== own && branch.isAttached) throw sqlErrors.xaerNota();
+    this.#deciding.set(name, (this.#deciding.get(name) ?? 0) + 1);
+    try {
+      const record = await this.#storeDecision(xid, decision, own);
+      if (record === undefined) {
+        // The error must not be reported before the outcome that another statement chose is visible.
+        await this.#settled(xid);
+        throw sqlErrors.xaerNota();
+      }
+      const commitTs = await this.#applyToPrimary(record);
+      if (own !== undefined) this.#ended(own, record.state === 'committing');
+      // The outcome is final and visible. If the rest fails, recovery repeats it.
+      await this.#cleanUp(record, commitTs).catch(reportIfBug);
+      if (record.state === 'committing' && record.locks !== undefined && commitTs === NO_TS)
+        throw sqlErrors.xaRbrollback();
+      return record;
+    } finally {
+      const others = (this.#deciding.get(name) ?? 1) - 1;
+      if (others === 0) this.#deciding.delete(name);
+      else this.#deciding.set(name, others);
+    }
+  }
+
+  async #storeDecision(xid: Xid, decision: XaDecision, own: Branch | undefined): Promise<XaRecord | undefined> {
+    const { state, note, log, limits } = decision;
+    let decided: XaRecord | undefined;
+    const edit = async (found: XaRecord | undefined, transaction: Transaction): Promise<XaRecord | undefined> => {
+      decided = undefined;
+      if (found?.state !== 'prepared' || !isSameXid(found.xid, xid) || found.id !== (own ?? found).id) return found;
+      const prepared = this.#branchOf(found)?.transaction;
+      if (prepared !== undefined) await log?.(transaction, prepared);
+      decided = { ...found, state, since: `${transaction.startTs}`, note: found.hasWrites === true ? note : undefined };
+      return decided;
+    };
+    await this.#change(xid, edit, limits);
+    return decided;
+  }
+
+  /** Returns the XIDs for XA RECOVER. A transaction that is decided is finished first, and is not among them. */
+  async recover(): Promise<readonly Xid[]> {
+    const records = await readXaRecords(this.#options.storage);
+    for (const record of records) if (isDecided(record)) await this.#finish(record);
+    const volatile = [...this.#branches.values()].filter(({ isVolatile }) => isVolatile === true);
+    return [...preparedOf(records), ...volatile].map(({ xid }) => xid);
+  }
+
+  /** Returns the records of the prepared transactions, the oldest first. */
+  async prepared(): Promise<readonly XaRecord[]> {
+    const records = await readXaRecords(this.#options.storage);
+    return records
+      .filter((record) => record.state === 'prepared' || this.#branchOf(record)?.isVolatile === true)
+      .sort(byAge);
+  }
+
+  // Finishing and recovery.
+
+  /** Returns the XID's record after any unfinished work on it is done. */
+  async #settled(xid: Xid): Promise<XaRecord | undefined> {
+    const { storage } = this.#options;
+    for (;;) {
+      const reader = storage.snapshot(await storage.currentTs());
+      const record = await readXaRecord(reader, xid);
+      if (record === undefined || !(await this.#settle(record, reader))) return record;
+    }
+  }
+
+  /** Finishes a transaction that is decided or abandoned. Returns false for any other. */
+  async #settle(record: XaRecord, reader: Reader): Promise<boolean> {
+    if (isDecided(record)) {
+      await this.#finish(record);
+      return true;
+    }
+    if (!isUnprepared(record) || (await this.#isRunning(record, reader))) return false;
+    let abandoned: XaRecord | undefined;
+    await this.#change(record.xid, (found) => {
+      abandoned = found?.id === record.id && isUnprepared(found) ? { ...found, state: 'rolling back' } : undefined;
+      return abandoned ?? found;
+    });
+    if (abandoned !== undefined) await this.#finish(abandoned);
+    return true;
+  }
+
+  /** Returns whether the server on which the transaction started may still prepare it. */
+  async #isRunning(record: XaRecord, reader: Reader): Promise<boolean> {
+    const { gateways } = this.#options;
+    const { gateway } = record;
+    if (gateway === undefined || gateways === undefined || gateway.id === gateways.gatewayId)
+      return this.#branchOf(record) !== undefined;
+    const stored = await reader.get(gatewayKey(gateway.id));
+    return stored !== undefined && `${decodeGateway(stored).registeredTs}` === gateway.registeredTs;
+  }
+
+  async #finish(record: XaRecord): Promise<void> {
+    await this.#cleanUp(record, await this.#applyToPrimary(record));
+  }
+
+  /** Returns the commit_ts, or NO_TS if nothing is committed. */
+  async #applyToPrimary(record: XaRecord): Promise<Ts> {
+    const { prepared } = this.#options.storage;
+    const locks = locksOf(record);
+    if (locks === undefined || prepared === undefined) return NO_TS;
+    if (record.state === 'committing') return prepared.commit(locks, noteWriteOf(record, locks));
+    await prepared.rollBack(locks);
+    return NO_TS;
+  }
+
+  /** Resolves the remaining locks and deletes the record. */
+  async #cleanUp(record: XaRecord, commitTs: Ts): Promise<void> {
+    const locks = locksOf(record);
+    if (locks !== undefined) {
+      const key = noteWriteOf(record, locks)?.key;
+      const ranges = key === undefined ? locks.ranges : [{ start: key, end: nextKey(key) }, ...locks.ranges];
+      await this.#options.storage.prepared?.release({ ...locks, ranges }, commitTs);
+    }
+    const branch = this.#branchOf(record);
+    if (branch?.preparedTs !== undefined && !branch.isAttached) this.#ended(branch, false);
+    await this.#change(record.xid, (found) => (found?.id === record.id ? undefined : found));
+  }
+
+  async #recoveryRound(): Promise<void> {
+    const { storage, serverLocks } = this.#options;
+    const changes = this.#changes;
+    this.#hasPublished = false;
+    const ts = await storage.currentTs();
+    const records = await readXaRecords(storage, ts);
+    this.#emptyAt = records.length === 0 ? changes : -1;
+    this.#report(preparedOf(records), ts);
+    const ids = new Set(records.map(({ id }) => id));
+    for (const [name, branch] of this.#branches) {
+      const hasEnded = branch.preparedTs !== undefined && branch.preparedTs <= ts && !ids.has(branch.id);
+      if (hasEnded && !this.#deciding.has(name)) this.#ended(branch, false);
+    }
+    const failures: unknown[] = [];
+    for (const record of records) {
+      if (record.state === 'prepared' || this.#deciding.has(uniqueNameOf(record.xid))) continue;
+      if (this.#rounds.isClosed || !serverLocks.enterCommit()) return;
+      await this.#settle(record, storage.snapshot(ts)).catch((error: unknown) => failures.push(error));
+      serverLocks.leaveCommit();
+    }
+    if (failures.length > 0) throw failures[0];
+    this.#isFailing = false;
+  }
+
+  #report(prepared: readonly XaRecord[], now: Ts): void {
+    const [oldest] = prepared;
+    this.summary = { count: prepared.length, oldestSeconds: oldest === undefined ? 0 : ageSecondsOf(oldest, now) };
+    const overdue = prepared.filter((record) => ageSecondsOf(record, now) >= OVERDUE_SECONDS);
+    const { logger, storage } = this.#options;
+    const blocked = storage.isTikv === true ? 'writers, DDL and garbage collection' : 'writers and DDL';
+    for (const record of overdue) {
+      if (this.#reported.has(record.id)) continue;
+      logger?.warn(
+        { xid: xidText(record.xid), seconds: ageSecondsOf(record, now), startedOn: record.address },
+        `an XA transaction is still prepared; it blocks ${blocked} until XA COMMIT or XA ROLLBACK`,
+      );
+    }
+    this.#reported = new Set(overdue.map(({ id }) => id));
+  }
+
+  // Helpers.
+
+  #branchOf({ id, xid }: XaRecord): Branch | undefined {
+    const branch = this.#branches.get(uniqueNameOf(xid));
+    return branch?.id === id ? branch : undefined;
+  }
+
+  /** Returns false if the transaction was not registered. */
+  #remove(branch: Branch): boolean {
+    const name = uniqueNameOf(branch.xid);
+    return this.#branches.get(name) === branch && this.#branches.delete(name);
+  }
+
+  /** Frees what this process holds for a durably prepared transaction. `keepsTemporary` commits temporary tables. */
+  #ended(branch: Branch, keepsTemporary: boolean): void {
+    if (this.#remove(branch)) branch.transaction?.endPrepared?.(keepsTemporary);
+  }
+
+  /** Replaces an XID's record with the result of `edit`, which may run several times. Returns the commit_ts, if any. */
+  async #change(
+    xid: Xid,
+    edit: (
+      found: XaRecord | undefined,
+      transaction: Transaction,
+    ) => Promise<XaRecord | undefined> | XaRecord | undefined,
+    limits?: XaDecision['limits'],
+  ): Promise<Ts | undefined> {
+    const change = async (transaction: Transaction): Promise<void> => {
+      const found = await readXaRecord(transaction, xid);
+      const record = await edit(found, transaction);
+      if (record !== found) await writeXaRecord(transaction, xid, record);
+    };
+    try {
+      return (await commitMetadata(this.#options.storage, change, limits)).commitTs;
+    } finally {
+      this.#changes++;
+      if (!this.#hasPublished) this.#options.storage.notices?.publish('xa');
+      this.#hasPublished = true;
+    }
+  }
+}
+
+function isUnprepared({ state }: XaRecord): boolean {
+  return state === 'active' || state === 'preparing';
+}
+
+function isDecided({ state }: XaRecord): boolean {
+  return state === 'committing' || state === 'rolling back';
+}
+
+function byAge(a: XaRecord, b: XaRecord): number {
+  return Number(BigInt(a.since) - BigInt(b.since));
+}
+
+function preparedOf(records: readonly XaRecord[]): readonly XaRecord[] {
+  return records.filter(({ state }) => state === 'prepared').sort(byAge);
+}
+
+function noteWriteOf({ note }: XaRecord, { startTs }: PreparedLocks): KvPair | undefined {
+  return note && { key: binlogNoteKey({ startTs, order: 0 }, note), value: encodeBinlogNote(note) };
+}
+
+/** Returns for how long the record has been in its state. */
+export function ageSecondsOf({ since }: XaRecord, now: Ts): number {
+  return Math.max(0, Math.floor((physicalMsOf(now) - physicalMsOf(BigInt(since) as Ts)) / 1000));
+}
+
+/** Formats an XID as XA COMMIT and XA ROLLBACK accept it. */
+export function xidText({ gtrid, bqual, formatId }: Xid): string {
+  const hex = (bytes: string): string => Buffer.from(bytes, 'latin1').toString('hex');
+  return `X'${hex(gtrid)}',X'${hex(bqual)}',${formatId}`;
+}
