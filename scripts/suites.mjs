@@ -1,5 +1,6 @@
 /**
- * The test suites: `CI` must fit into 30 minutes on two cores, and `npm run test:all` runs `MORE` after them.
+ * The test suites: `CI` must fit into 30 minutes on two cores, and `npm run test:all` runs `MORE` after them. CI machines
+ * differ in speed by half, so `CI` should take at most 17 minutes on a fast one.
  *
  * A suite has a name and a command, and may have `env`. Two suites run at a time, in the order given here, unless one is
  * `alone`, because it uses both cores or depends on latency. Two that `installs` marks do not run together, as package
@@ -62,7 +63,7 @@ export const CI = [
     installs: true,
   },
   ecosystem('copies', '--seed', '1', '--schemas', '6'),
-  { name: 'sim', command: npmRun('sim', '--seed=1', '--count=3', '--jobs=1'), minutes: 10 },
+  { name: 'sim', command: npmRun('sim', '--seed=1', '--count=1', '--jobs=1'), minutes: 10 },
   { name: 'chaos', command: npmRun('test:chaos', '--rounds', '20', '--seed', '20'), minutes: 5 },
   {
     name: 'chaos-cluster',
@@ -70,7 +71,6 @@ export const CI = [
     minutes: 10,
     alone: true,
   },
-  { name: 'upgrade', command: npmRun('test:upgrade'), minutes: 10, alone: true },
 ];
 
 /** These need public data that is not in the repository. */
@@ -145,7 +145,7 @@ export const MORE = [
   { name: 'sim-nodes', command: npmRun('sim', '--scenario=nodes', '--count=1000'), minutes: 60, alone: true },
   { name: 'chaos-nodes', command: npmRun('test:chaos', '--nodes'), minutes: 60, alone: true },
   { name: 'chaos-nodes-partial', command: npmRun('test:chaos', '--nodes', '--partial'), minutes: 90, alone: true },
-  { name: 'sim-long', command: npmRun('sim', '--seed=4', '--count=47', '--jobs=1'), minutes: 40 },
+  { name: 'sim-long', command: npmRun('sim', '--seed=2', '--count=49', '--jobs=1'), minutes: 40 },
   ...external(),
   ...CORPUS_MODES.map(([name, env]) => corpus(name, env)),
   corpus('columns-small', { SHOAL_TEST_COLUMNS: '2' }),
@@ -187,6 +187,7 @@ export const MORE = [
     name: `${name}-as-8.0`,
     env: { SHOAL_SERVER_MYSQL_VERSION: '8.0' },
   })),
+  { name: 'upgrade', command: npmRun('test:upgrade'), minutes: 10, alone: true },
   ...['4e67f2c5', 'd4d8ce2d', '60241362', '6807d3b8', '4a3c884'].map((commit) => ({
     name: `upgrade-from-${commit}`,
     command: npmRun('test:upgrade', '--from', commit),
