@@ -25,8 +25,20 @@ export { placeholderOffsets } from './placeholder-offsets.ts';
 export { PLACEMENT_COUNTS, PLACEMENT_TEXTS } from './placement-names.ts';
 export type { PlainValue } from './plain-rows.ts';
 export { groupByText, printExpression, printQuery, printStatement } from './print.ts';
-export { quoteIdentifier, quoteString } from './print-expression.ts';
 export { isSameUnion } from './query/unions.ts';
+export {
+  escapeQuotes,
+  quoteAccount,
+  quoteAnsiIdentifier,
+  quoteIdentifier,
+  quoteLoggedString,
+  quotePartitionValue,
+  quoteQualified,
+  quoteShownString,
+  quoteString,
+  quoteStringFor,
+  unquoteName,
+} from './quoting.ts';
 export { namesPassword, textForLists, textForLogs } from './secret-text.ts';
 export { type ScriptItem, ScriptSplitter, type SplitOptions, splitScript } from './split-script.ts';
 export { DEFAULT_PARSER_MODE, type ParserMode } from './sql-mode.ts';

@@ -24,42 +24,17 @@ import type {
   WindowSpecification,
 } from './ast.ts';
 import { isAdjacencySensitive } from './function-names.ts';
+import { quoteIdentifier, quoteQualified, quoteString } from './quoting.ts';
 
 /** Prints a subquery. `print.ts` supplies this function. */
 export type QueryPrinter = (query: QueryExpression) => string;
-
-export function quoteIdentifier(name: string): string {
-  return `\`${name.replaceAll('`', '``')}\``;
-}
 
 export function printIdentifier(identifier: Identifier): string {
   return quoteIdentifier(identifier.name);
 }
 
 export function printTableName(table: TableName): string {
-  return table.schema === undefined
-    ? printIdentifier(table.name)
-    : `${printIdentifier(table.schema)}.${printIdentifier(table.name)}`;
-}
-
-/** Quotes a string for MySQL without NO_BACKSLASH_ESCAPES. */
-export function quoteString(text: string): string {
-  return `'${text.replace(/[\0\n\r\x1a'\\]/g, escapeCharacter)}'`;
-}
-
-function escapeCharacter(char: string): string {
-  switch (char) {
-    case '\0':
-      return '\\0';
-    case '\n':
-      return '\\n';
-    case '\r':
-      return '\\r';
-    case '\x1a':
-      return '\\Z';
-    default:
-      return `\\${char}`;
-  }
+  return quoteQualified(table.schema?.name, table.name.name);
 }
 
 function hex(bytes: Uint8Array): string {

@@ -22,14 +22,8 @@ import type {
   Update,
   WithClause,
 } from './ast.ts';
-import {
-  ExpressionPrinter,
-  printDataType,
-  printIdentifier,
-  printTableName,
-  quoteIdentifier,
-  quoteString,
-} from './print-expression.ts';
+import { ExpressionPrinter, printDataType, printIdentifier, printTableName } from './print-expression.ts';
+import { quoteIdentifier, quoteString } from './quoting.ts';
 
 const expressions = new ExpressionPrinter(printQuery);
 

@@ -1,0 +1,77 @@
+/**
+ * Quotes names and strings for SQL text. No other module does. A statement that Shoal runs itself binds its values as
+ * parameters instead, wherever the grammar allows a placeholder.
+ *
+ * MySQL escapes different characters in different places, and clients compare its output, so there are several forms.
+ */
+
+const ESCAPES: Readonly<Record<string, string>> = { '\0': '\\0', '\n': '\\n', '\r': '\\r', '\x1a': '\\Z' };
+
+function withBackslash(character: string): string {
+  return ESCAPES[character] ?? `\\${character}`;
+}
+
+function enclosed(text: string, quote: string): string {
+  return quote + text.replaceAll(quote, quote + quote) + quote;
+}
+
+/** Quotes a name with backticks, which are valid in every sql_mode. */
+export function quoteIdentifier(name: string): string {
+  return enclosed(name, '`');
+}
+
+/** Quotes a name with double quotes, as MySQL prints it under ANSI_QUOTES. */
+export function quoteAnsiIdentifier(name: string): string {
+  return enclosed(name, '"');
+}
+
+/** Returns the name inside backticks or double quotes. A name without quotes is returned unchanged. */
+export function unquoteName(text: string): string {
+  const quote = text[0];
+  return quote === '`' || quote === '"' ? text.slice(1, -1).replaceAll(quote + quote, quote) : text;
+}
+
+/** Returns `` `database`.`name` ``, or only the quoted name if there is no database. */
+export function quoteQualified(database: string | undefined, name: string): string {
+  return database === undefined ? quoteIdentifier(name) : `${quoteIdentifier(database)}.${quoteIdentifier(name)}`;
+}
+
+/** Returns `` `user`@`host` ``. An account that is given as `user@host` is split at its last `@`. */
+export function quoteAccount(
+  account: string | { readonly user: string; readonly host: string },
+  quote: (text: string) => string = quoteIdentifier,
+): string {
+  if (typeof account !== 'string') return `${quote(account.user)}@${quote(account.host)}`;
+  const at = account.lastIndexOf('@');
+  return quoteAccount({ user: account.slice(0, at), host: account.slice(at + 1) }, quote);
+}
+
+/** Quotes a string for a session without NO_BACKSLASH_ESCAPES. */
+export function quoteString(text: string): string {
+  return `'${text.replace(/[\0\n\r\x1a'\\]/g, withBackslash)}'`;
+}
+
+/** Quotes a string for a session with the given sql_mode. */
+export function quoteStringFor(mode: { readonly noBackslashEscapes: boolean }, text: string): string {
+  return mode.noBackslashEscapes ? enclosed(text, "'") : quoteString(text);
+}
+
+/** Quotes a string as SHOW CREATE prints comments, defaults and the elements of ENUM and SET. */
+export function quoteShownString(text: string): string {
+  return enclosed(text.replace(/[\0\n\\]/g, withBackslash), "'");
+}
+
+/** Quotes a string as a partition's bound is stored and printed. Control characters are not escaped. */
+export function quotePartitionValue(text: string): string {
+  return enclosed(text.replaceAll('\\', withBackslash), "'");
+}
+
+/** Quotes a string as MySQL does in the statements that it rewrites for the binary log. */
+export function quoteLoggedString(text: string): string {
+  return `'${text.replace(/[\0\n\r\x1a'"\\]/g, withBackslash)}'`;
+}
+
+/** Escapes only quotes and backslashes, as information_schema and SHOW CREATE USER do. It adds no enclosing quotes. */
+export function escapeQuotes(text: string): string {
+  return text.replace(/['\\]/g, withBackslash);
+}
