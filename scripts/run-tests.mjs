@@ -1,7 +1,7 @@
 /**
  * Runs the compiled unit tests. `npm test` runs all of them, and `npm test -- raft engine/types` runs those whose path
- * contains one of the words. Two processes run at a time, because the suite is sized for two cores. The files of one
- * folder share a process, because loading and warming up the code takes longer than most tests.
+ * contains one of the words. Two processes run at a time, because the suite is sized for two cores. Neighboring
+ * files share a process, because loading and warming up the code takes longer than most tests.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -39,16 +39,13 @@ if (files.length === 0) {
 }
 
 /** Medium tests take longer, so fewer of them share a process and its timeout. */
-const MAX_FILES_PER_PROCESS = wanted === 'medium' ? 6 : 45;
+const MAX_FILES_PER_PROCESS = wanted === 'medium' ? 10 : 70;
 /**
  * The timeout for all tests of one process. A failing test may leave a handle open, which would keep the process alive
  * forever.
  */
 const LIMIT_MS = process.env.TEST_TIKV_DIR ? 7_200_000 : words.length > 0 || isSlow ? 900_000 : 300_000;
-/**
- * Test files in these folders get their own process, because they inspect whole processes or use a core for a long
- * time.
- */
+/** Medium and slow test files in these folders get their own process, because they run for a long time. */
 const ALONE = ['cli', 'simulation'];
 
 /**
@@ -71,17 +68,17 @@ function folderOf(name) {
 /** Returns one list of files per process. */
 function processes() {
   const lists = [];
-  const open = new Map();
+  // Even a few files use both cores.
+  const size = Math.min(MAX_FILES_PER_PROCESS, Math.ceil(files.length / 2));
+  let open = [];
   for (const name of files) {
-    const folder = folderOf(name);
-    const sharesProcess = !ALONE.some((alone) => name.startsWith(`${alone}/`));
-    const list = sharesProcess ? open.get(folder) : undefined;
-    if (list !== undefined && list.length < MAX_FILES_PER_PROCESS) list.push(name);
-    else {
-      const next = [name];
-      lists.push(next);
-      if (sharesProcess) open.set(folder, next);
+    const isLong = classOf(name) !== undefined;
+    if (isLong && ALONE.includes(folderOf(name))) {
+      lists.push([name]);
+      continue;
     }
+    if (open.length === size || (isLong && folderOf(open[0] ?? name) !== folderOf(name))) open = [];
+    if (open.push(name) === 1) lists.push(open);
   }
   return lists;
 }
