@@ -37,6 +37,7 @@ export { Heap } from './collections/heap.ts';
 export { LruCache } from './collections/lru-cache.ts';
 export { type ConfigSources, loadConfig } from './config.ts';
 export { ConfigError } from './config-file.ts';
+export { counted } from './counted.ts';
 export { detachString } from './detach-string.ts';
 export { parseDuration } from './duration.ts';
 export type {

@@ -3,6 +3,7 @@
 import { join } from 'node:path';
 import { LocalGcHold } from '../backup/index.ts';
 import { type Env, type Logger, type MemoryBudget, MemoryDisk, type Metrics, Opened } from '../base/index.ts';
+import { HeatHistory } from '../dashboard/index.ts';
 import {
   type ChangeFeed,
   type ClusterView,
@@ -25,8 +26,7 @@ import type { Config } from './config.ts';
 import type { RunningRole } from './run-role.ts';
 import { scheduleOf, splitLimitsOf } from './schedule-options.ts';
 import { openSqlFrontEnd } from './sql-front-end.ts';
-import { registerHealthMetric } from './status/health/health-metric.ts';
-import { HeatHistory } from './status/history/heat-history.ts';
+import { registerHealthMetric } from './status/health-metric.ts';
 import { exportMetric } from './status/metric-definitions.ts';
 import { registerStoreMetrics } from './status/store-metrics.ts';
 

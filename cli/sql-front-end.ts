@@ -22,6 +22,7 @@ import {
   version,
 } from '../base/index.ts';
 import { SessionDecoder, SourceDecoder } from '../binlog/index.ts';
+import { gatewayTopics, type Topics } from '../dashboard/index.ts';
 import { SqlError } from '../engine/index.ts';
 import {
   type BinaryLog,
@@ -46,13 +47,12 @@ import { openFlight } from './flight.ts';
 import { serverGreeting } from './greeting.ts';
 import { columnarSettings, helperSettings } from './helper-settings.ts';
 import { runInitScript } from './init-script.ts';
-import { type OwnMember, ownReport, type Topics } from './members/own-report.ts';
+import { type OwnMember, ownReport } from './members/own-report.ts';
 import type { RunningRole } from './run-role.ts';
 import { MEGABYTE } from './schedule-options.ts';
 import { secureFolder } from './secure-folder.ts';
-import { gatewayTopics } from './status/gateway-topics.ts';
-import { MetricHistory } from './status/history/metric-history.ts';
 import { exportMetric } from './status/metric-definitions.ts';
+import { MetricHistory } from './status/metric-history.ts';
 import { registerCertificates, registerDisk, registerMemory } from './status/process-metrics.ts';
 import { startStatusServer } from './status/status-server.ts';
 import { certificateIn, passwordKeyIn } from './tls-files.ts';
@@ -416,7 +416,7 @@ export async function openSqlFrontEnd(
       isPreferred: options.isPreferred ?? (() => options.isShared !== true),
       outageCause: () => options.storage.outageCause?.(),
       dashboard: async () => {
-        const { Dashboard } = await import('./status/dashboard/dashboard.ts');
+        const { Dashboard } = await import('../dashboard/server/index.ts');
         return Dashboard.open({ env, sql, server, address: sqlAddress });
       },
       status: () => ({

@@ -8,6 +8,8 @@ export const compiler = join(root, 'node_modules', 'typescript', 'bin', 'tsc');
 const stamp = join(root, 'dist', '.built');
 /** Must match tsconfig.json. */
 const buildInfo = join(root, 'dist', '.tsbuildinfo');
+/** This folder has its own tsconfig.json, and is bundled without compiler output. */
+const BROWSER_CODE = join('dashboard', 'browser');
 
 function modifiedMs(path) {
   return existsSync(path) ? statSync(path).mtimeMs : 0;
@@ -41,7 +43,7 @@ function removeLeftovers(folder) {
 function hasAllOutput(folder) {
   return readdirSync(join(root, folder), { withFileTypes: true }).every((entry) => {
     const name = join(folder, entry.name);
-    if (entry.isDirectory()) return hasAllOutput(name);
+    if (entry.isDirectory()) return name === BROWSER_CODE || hasAllOutput(name);
     return !/\.c?ts$/.test(name) || existsSync(join(root, 'dist', name.replace(/ts$/, 'js')));
   });
 }
@@ -52,14 +54,14 @@ export async function build() {
   await generateProtobuf();
   const project = join(root, 'tsconfig.json');
   const { include } = JSON.parse(readFileSync(project, 'utf8'));
-  const sources = [...include, 'dashboard'].map((folder) => join(root, folder)).filter(existsSync);
+  const sources = include.map((folder) => join(root, folder)).filter(existsSync);
   if (modifiedMs(stamp) >= Math.max(modifiedMs(project), ...sources.map(newestSourceMs))) return;
   // The stamp gets the start time, so that a source edited during the build triggers another build.
   const startedAt = new Date();
   for (const folder of include) removeLeftovers(folder);
   if (!include.every(hasAllOutput)) rmSync(buildInfo, { force: true });
   // The dashboard's browser code is checked against the DOM's types instead of Node's.
-  for (const path of [project, join(root, 'dashboard')]) {
+  for (const path of [project, join(root, BROWSER_CODE)]) {
     const { status } = spawnSync(process.execPath, [compiler, '-p', path], { stdio: ['ignore', 2, 2] });
     if (status !== 0) process.exit(status ?? 1);
   }

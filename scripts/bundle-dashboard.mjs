@@ -1,10 +1,10 @@
-/** Bundles the browser code in `dashboard/` into the files that the status port serves. */
+/** Bundles the browser code in `dashboard/browser/` into the files that the status port serves. */
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'rolldown';
 
 const root = join(import.meta.dirname, '..');
-const source = join(root, 'dashboard');
+const source = join(root, 'dashboard', 'browser');
 
 /** Returns the modules in the bundle. */
 export async function bundleDashboard(target) {

@@ -16,7 +16,23 @@ export const TOP_LEVEL_IMPORTS = {
   backup: ['base', 'raft', 'engine', 'pd', 'tikv-lite', 'parser', 'sql', 'binlog'],
   importer: ['base', 'engine', 'parser', 'sql'],
   embedded: ['base', 'raft', 'engine', 'pd', 'tikv-lite', 'parser', 'sql', 'binlog', 'importer'],
-  cli: ['base', 'raft', 'engine', 'pd', 'tikv-lite', 'parser', 'sql', 'binlog', 'backup', 'importer', 'embedded'],
+  migrate: ['base', 'engine', 'parser', 'sql'],
+  dashboard: ['base', 'engine', 'pd', 'tikv-lite', 'parser', 'sql'],
+  cli: [
+    'base',
+    'raft',
+    'engine',
+    'pd',
+    'tikv-lite',
+    'parser',
+    'sql',
+    'binlog',
+    'backup',
+    'importer',
+    'embedded',
+    'migrate',
+    'dashboard',
+  ],
 };
 
 /**
@@ -26,6 +42,8 @@ export const TOP_LEVEL_IMPORTS = {
 const PUBLIC_MODULES = {
   base: ['base/index.ts', 'base/rpc/index.ts'],
   binlog: ['binlog/index.ts', 'binlog/remote/index.ts'],
+  dashboard: ['dashboard/index.ts', 'dashboard/server/index.ts'],
+  migrate: ['migrate/index.ts', 'migrate/options.ts'],
   importer: ['importer/index.ts', 'importer/api.ts', 'importer/library.ts'],
   pd: ['pd/index.ts', 'pd/rpc/index.ts'],
   sql: [
@@ -42,6 +60,7 @@ const PUBLIC_MODULES = {
  * folder assemble the subfolders and may import all of them.
  */
 const SUBFOLDER_ORDER = {
+  dashboard: ['reports', 'server', 'browser'],
   engine: [
     'errors',
     'charset',

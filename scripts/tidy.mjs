@@ -20,7 +20,15 @@ const pure = [
   'binlog/merge',
 ];
 /** The only places that bind Node's clock, timers, disk and network. */
-const adapters = ['base/env/real', 'base/env/browser', 'embedded/environment.ts', 'cli', 'test', 'bench'];
+const adapters = [
+  'base/env/real',
+  'base/env/browser',
+  'dashboard/browser',
+  'embedded/environment.ts',
+  'cli',
+  'test',
+  'bench',
+];
 /** Modules that reach the disk, the network, other processes or the timers. Importing only their types is allowed anywhere. */
 const IO_MODULES =
   /^(node:(fs|net|tls|https?|http2|dgram|dns|child_process|cluster|worker_threads|timers|perf_hooks)(\/|$)|@grpc\/|classic-level$)/;

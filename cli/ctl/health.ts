@@ -1,13 +1,12 @@
 /** `shoal ctl health`: the problems that PD sees, and those of all processes except the gateways. */
 
 import { createLogger, realEnv, recoverWith } from '../../base/index.ts';
+import { memberProblems, PdObserver } from '../../dashboard/index.ts';
 import { type Health, healthOf, problem } from '../../pd/index.ts';
 import { type GrpcPdClient, TikvPdApi } from '../../pd/rpc/index.ts';
 import { areTikv, clusterViewOf, openClusterStorage, tikvClusterViewOf } from '../../tikv-lite/index.ts';
 import { GrpcStoreClient } from '../../tikv-lite/server/index.ts';
 import { type MemberLinks, MemberSurvey } from '../members/member-service.ts';
-import { memberProblems } from '../status/health/member-problems.ts';
-import { PdObserver } from '../status/health/pd-health.ts';
 
 /** How long to wait for a list of processes. That of the binlog nodes is in the KV store. */
 const LIST_WAIT_MS = 5000;

@@ -6,11 +6,11 @@
 import { type Clock, type Logger, recoverWith, reportIfBug, type Timers } from '../../base/index.ts';
 import { GrpcChannel, type GrpcServer, memberinfo, RpcError, type RpcSecurity } from '../../base/rpc/index.ts';
 import { binlogAddresses } from '../../binlog/remote/index.ts';
+import { LastKnown, type Refreshed } from '../../dashboard/index.ts';
 import { type GrpcPdClient, membersAt, TikvPdApi } from '../../pd/rpc/index.ts';
 import type { ClusterMembers, DetailRequest, MemberReport } from '../../sql/index.ts';
 import { withColumnarNodeList } from '../../sql/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
-import { LastKnown, type Refreshed } from '../status/last-known.ts';
 import { type OwnMember, ownReport } from './own-report.ts';
 
 const TIMEOUT_MS = 2000;

@@ -5,6 +5,7 @@
 
 import { cpus, freemem, loadavg, totalmem } from 'node:os';
 import { type MemoryBudget, version } from '../../base/index.ts';
+import type { Topics } from '../../dashboard/index.ts';
 import type { DetailRequest, LoadMetric, MemberReport } from '../../sql/index.ts';
 import type { Config } from '../config.ts';
 
@@ -18,8 +19,6 @@ export interface OwnMember extends Pick<MemberReport, 'type' | 'instance' | 'sta
   /** Another role reports the CPU and memory of this process. */
   readonly sharesProcess?: boolean;
 }
-
-export type Topics = Readonly<Record<string, (sinceMs: number) => unknown>>;
 
 const startedAtMs = Date.now() - Math.round(process.uptime() * 1000);
 

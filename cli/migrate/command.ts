@@ -1,8 +1,8 @@
 /** Declares `shoal migrate`. The code that does the work is loaded only when the command runs. */
 
 import { type Command, InvalidArgumentError, Option } from 'commander';
+import { MAX_THREADS, type MigrateFlags } from '../../migrate/options.ts';
 import { withLoginFlags } from '../shell/login-flags.ts';
-import { MAX_THREADS, type MigrateFlags } from './flags.ts';
 
 function addNames(text: string, earlier: readonly string[] = []): readonly string[] {
   const names = text.split(',').map((name) => name.trim());
@@ -42,8 +42,8 @@ export function addMigrateCommand(program: Command, portOf: (text: string) => nu
     .option('--abandon', 'stop replication and forget the migration; the copied data stays');
   withLoginFlags(command, portOf)
     .addHelpText('after', HELP)
-    .action(async (source: string | undefined, flags: MigrateFlags) => {
-      const { runMigrate } = await import('./migrate.ts');
-      process.exitCode = await runMigrate(source, flags);
+    .action(async (source: string | undefined, flags: MigrateFlags & { readonly sourcePasswordFile?: string }) => {
+      const { runMigrate } = await import('./run.ts');
+      process.exitCode = await runMigrate(source, flags, flags.sourcePasswordFile);
     });
 }

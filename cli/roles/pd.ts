@@ -31,7 +31,7 @@ import type { Config } from '../config.ts';
 import { addAdmissionService } from '../node/admission.ts';
 import type { RunningRole } from '../run-role.ts';
 import { scheduleOf } from '../schedule-options.ts';
-import { registerHealthMetric } from '../status/health/health-metric.ts';
+import { registerHealthMetric } from '../status/health-metric.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
 import type { StatusSource } from '../status/status-server.ts';
 import { RoleServer } from './role-server.ts';

@@ -5,6 +5,7 @@
 
 import type { Address, Env, Logger, MemoryBudget, Opened } from '../../base/index.ts';
 import { GrpcServer, IdentityGuard, type RpcSecurity } from '../../base/rpc/index.ts';
+import type { Topics } from '../../dashboard/index.ts';
 import type { StoreNode } from '../../tikv-lite/index.ts';
 import { INTERNAL_METHODS } from '../../tikv-lite/server/index.ts';
 import { openSecurity } from '../certificates/cluster-security.ts';
@@ -12,10 +13,10 @@ import { checkExposure, type TlsStatus } from '../certificates/exposure.ts';
 import { advertised, parseAddress, statusAddressOf } from '../cluster-options.ts';
 import type { Config } from '../config.ts';
 import { addMemberService } from '../members/member-service.ts';
-import type { OwnMember, Topics } from '../members/own-report.ts';
-import { healthFailure } from '../status/health/health-check.ts';
-import { MetricHistory } from '../status/history/metric-history.ts';
+import type { OwnMember } from '../members/own-report.ts';
+import { healthFailure } from '../status/health-check.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
+import { MetricHistory } from '../status/metric-history.ts';
 import { registerCertificates, registerDisk, registerMemory } from '../status/process-metrics.ts';
 import { type StatusServer, type StatusSource, startStatusServer } from '../status/status-server.ts';
 

@@ -1,6 +1,7 @@
 /** `shoal store`: runs one storage node of a cluster as a separate process. */
 
 import { ConfigError, type Env, type Logger, type MemoryBudget, Metrics, Opened } from '../../base/index.ts';
+import { HeatHistory } from '../../dashboard/index.ts';
 import { GrpcPdClient, type GrpcPdClientOptions } from '../../pd/rpc/index.ts';
 import {
   type ClaimedDirectory,
@@ -22,7 +23,6 @@ import { addressText, parseAddress, pdEndpoints } from '../cluster-options.ts';
 import type { Config } from '../config.ts';
 import type { RunningRole } from '../run-role.ts';
 import { splitLimitsOf } from '../schedule-options.ts';
-import { HeatHistory } from '../status/history/heat-history.ts';
 import { LeaderChanges } from '../status/leader-changes.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
 import type { StatusSource } from '../status/status-server.ts';

@@ -1,8 +1,8 @@
 /** Describes what the shell is doing, for the progress line. */
 
+import { counted, reportIfBug } from '../../base/index.ts';
 import { setTimeout } from 'node:timers/promises';
-import { reportIfBug } from '../../base/index.ts';
-import { counted, progressBar } from '../progress.ts';
+import { progressBar } from '../progress.ts';
 import type { LocalFile } from './local-files.ts';
 import type { ServerSession } from './server-session.ts';
 

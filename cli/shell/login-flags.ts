@@ -1,23 +1,16 @@
 /** The options of every command that logs in over the MySQL port. They are named as in the mysql client. */
 
 import { type Command, InvalidArgumentError, Option } from 'commander';
+import type { Login } from '../../migrate/options.ts';
 import { splitHostAndPort } from '../config-flags.ts';
 
 export const SSL_MODES = ['DISABLED', 'PREFERRED', 'REQUIRED', 'VERIFY_CA', 'VERIFY_IDENTITY'] as const;
 
 export type SslMode = (typeof SSL_MODES)[number];
 
-export interface LoginFlags {
-  readonly host: string;
-  readonly port: number;
+export interface LoginFlags extends Login {
   /** The path of a Unix socket, which replaces the host and the port. */
   readonly socket?: string;
-  readonly user: string;
-  readonly password?: string;
-  readonly sslMode?: SslMode;
-  readonly sslCa?: string;
-  readonly sslCert?: string;
-  readonly sslKey?: string;
 }
 
 function sslModeOf(text: string): SslMode {

@@ -2,7 +2,7 @@
 
 import { getRequestListener } from '@hono/node-server';
 import { type Context, Hono } from 'hono';
-import { healthFailure } from './health/health-check.ts';
+import { healthFailure } from './health-check.ts';
 import { processPage } from './process-page.ts';
 import type { Routes, StatusSource } from './status-server.ts';
 

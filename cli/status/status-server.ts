@@ -7,7 +7,7 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { type Address, type Metrics, reportIfBug } from '../../base/index.ts';
-import type { Dashboard } from './dashboard/dashboard.ts';
+import type { Dashboard } from '../../dashboard/server/index.ts';
 
 export interface StatusSource {
   /** The kind of process, such as `Store`. */

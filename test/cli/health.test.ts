@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createLogger, pause, type RegionId } from '../../base/index.ts';
-import { memberProblems } from '../../cli/status/health/member-problems.ts';
-import { type PdHealth, PdObserver, type StoreSummary } from '../../cli/status/health/pd-health.ts';
-import { LastKnown } from '../../cli/status/last-known.ts';
 import { LeaderChanges } from '../../cli/status/leader-changes.ts';
+import { LastKnown } from '../../dashboard/reports/last-known.ts';
+import { memberProblems } from '../../dashboard/reports/member-problems.ts';
+import { type PdHealth, PdObserver, type StoreSummary } from '../../dashboard/reports/pd-health.ts';
 import { PdError, type PdErrorKind, problem } from '../../pd/index.ts';
 import type { MemberReport } from '../../sql/index.ts';
 import type { ClusterView, RegionKv } from '../../tikv-lite/index.ts';

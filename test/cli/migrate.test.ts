@@ -2,14 +2,15 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { waitForPosition } from '../../cli/migrate/channel.ts';
-import { withUniformCollations } from '../../cli/migrate/compare-definitions.ts';
-import { columnsWithoutDefault } from '../../cli/migrate/exact-definition.ts';
-import { encodeRows } from '../../cli/migrate/load-file.ts';
-import type { Migration } from '../../cli/migrate/migration.ts';
-import { replicationFilter, unionOf } from '../../cli/migrate/selection.ts';
-import { parseSourceUrl } from '../../cli/migrate/source-url.ts';
-import { typedJsonExpression } from '../../cli/migrate/typed-json.ts';
+import { realEnv } from '../../base/index.ts';
+import { parseSourceUrl } from '../../cli/migrate/run.ts';
+import { waitForPosition } from '../../migrate/channel.ts';
+import { withUniformCollations } from '../../migrate/compare-definitions.ts';
+import { columnsWithoutDefault } from '../../migrate/exact-definition.ts';
+import { encodeRows } from '../../migrate/load-file.ts';
+import type { Migration } from '../../migrate/migration.ts';
+import { replicationFilter, unionOf } from '../../migrate/selection.ts';
+import { typedJsonExpression } from '../../migrate/typed-json.ts';
 
 test('the URL gives the login and a database', () => {
   assert.deepEqual(parseSourceUrl('mysql://a%40b:p%2Fw@[::1]/shop?ssl-mode=required'), {
@@ -73,7 +74,7 @@ test('a channel that stays disconnected for minutes has failed only if it report
     const status = { Channel_Name: 'migrate', Replica_IO_Running: 'Connecting', Last_IO_Errno: errno };
     const target = { namedRows: async () => [{ ...status, Exec_Source_Log_Pos: ++minutes }] };
     const progress = { during: (_: unknown, work: () => Promise<void>) => work() };
-    return waitForPosition({ target, progress } as unknown as Migration, {
+    return waitForPosition({ env: realEnv, target, progress } as unknown as Migration, {
       file: '',
       offset: minutes + 2,
       gtids: undefined,

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
-import type { Status } from '../../cli/status/dashboard/api.ts';
+import type { Status } from '../../dashboard/reports/api.ts';
 import { DashboardClient } from '../cli/dashboard/dashboard-client.ts';
 import { eventually } from '../ecosystem/sources/replica-pair.ts';
 import { isAlive, PlaygroundProcess } from '../support/playground-process.ts';

@@ -4,9 +4,9 @@ import assert from 'node:assert/strict';
 import { request } from 'node:http';
 import { after, before, test } from 'node:test';
 import { type Connection, createConnection } from 'mysql2/promise';
-import { LOGIN_REQUIRED, TOKEN_HEADER } from '../../../cli/status/dashboard/api.ts';
-import { MAX_RESULT_ROWS } from '../../../cli/status/dashboard/bounded-results.ts';
-import { MAX_CONSOLE_SESSIONS } from '../../../cli/status/dashboard/console-sessions.ts';
+import { LOGIN_REQUIRED, TOKEN_HEADER } from '../../../dashboard/reports/api.ts';
+import { MAX_RESULT_ROWS } from '../../../dashboard/server/bounded-results.ts';
+import { MAX_CONSOLE_SESSIONS } from '../../../dashboard/server/console-sessions.ts';
 import { type ServerProcess, startServer } from '../../support/server-process.ts';
 import { DashboardClient } from './dashboard-client.ts';
 

@@ -1,7 +1,7 @@
 /** Calls the dashboard's routes as its page does. */
 
 import assert from 'node:assert/strict';
-import { type Actions, SESSION_HEADER, TOKEN_HEADER, type Views } from '../../../cli/status/dashboard/api.ts';
+import { type Actions, SESSION_HEADER, TOKEN_HEADER, type Views } from '../../../dashboard/reports/api.ts';
 
 type Headers = Readonly<Record<string, string>>;
 

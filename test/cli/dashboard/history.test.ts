@@ -3,12 +3,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeInt64, type IndexId, type Key, keyOf, Metrics, type TableId } from '../../../base/index.ts';
-import { historyOf } from '../../../cli/status/dashboard/graphs.ts';
-import { heatMapOf } from '../../../cli/status/dashboard/heat-map.ts';
-import { MemberHistories } from '../../../cli/status/dashboard/member-reports.ts';
-import { HeatHistory } from '../../../cli/status/history/heat-history.ts';
-import { HISTORY_MS, MetricHistory, type Sample, sum } from '../../../cli/status/history/metric-history.ts';
 import { exportMetric } from '../../../cli/status/metric-definitions.ts';
+import { MetricHistory } from '../../../cli/status/metric-history.ts';
+import { HISTORY_MS, type Sample, sum } from '../../../dashboard/index.ts';
+import { HeatHistory } from '../../../dashboard/reports/heat-history.ts';
+import { historyOf } from '../../../dashboard/server/graphs.ts';
+import { heatMapOf } from '../../../dashboard/server/heat-map.ts';
+import { MemberHistories } from '../../../dashboard/server/member-reports.ts';
 import { indexPrefix, recordKey } from '../../../engine/index.ts';
 import { type MemberReport, QueryStatistics } from '../../../sql/index.ts';
 import type { FlowListener } from '../../../tikv-lite/index.ts';

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection } from 'mysql2/promise';
-import type { Status } from '../../../cli/status/dashboard/api.ts';
+import type { Status } from '../../../dashboard/reports/api.ts';
 import { type ClusterProcesses, type Member, startCluster } from '../../support/cluster-process.ts';
 import { untilReplicated } from '../../support/cluster-view.ts';
 import { DashboardClient } from './dashboard-client.ts';

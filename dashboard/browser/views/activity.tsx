@@ -1,0 +1,191 @@
+/** Lock waits, running statements and idle transactions, with buttons that kill them. */
+
+import { useState } from 'preact/hooks';
+import type { Activity as Data, LockWait, OpenTransaction, RunningStatement, Status } from '../../reports/api.ts';
+import { count, duration, plural, seconds } from '../format.ts';
+import { Await, Badge, Card, Dialog, Empty, Failure, ViewHead } from '../parts/layout.tsx';
+import { LoginForm } from '../parts/login-form.tsx';
+import { numeric, Table } from '../parts/table.tsx';
+import { kill, LoginRequired, useView } from '../server.ts';
+
+interface Victim {
+  readonly target: 'query' | 'connection';
+  readonly id: number;
+  readonly account: string;
+  readonly statement: string | null;
+}
+
+type Choose = (victim: Victim) => void;
+
+function KillButton({ victim, choose }: { readonly victim: Victim; readonly choose: Choose }) {
+  const label = victim.target === 'query' ? 'Kill statement' : 'Kill connection';
+  return (
+    <button type="button" class="danger" aria-label={`${label} ${victim.id}`} onClick={() => choose(victim)}>
+      {label}
+    </button>
+  );
+}
+
+function KillDialog({
+  victim: { target, id, account, statement },
+  onClose,
+}: {
+  readonly victim: Victim;
+  readonly onClose: () => void;
+}) {
+  const [error, setError] = useState<Error>();
+  const confirm = (): void => void kill(target, id).then(onClose, (thrown: unknown) => setError(thrown as Error));
+  return (
+    <Dialog
+      title={target === 'query' ? `Kill the statement of connection ${id}?` : `Kill connection ${id}?`}
+      onClose={onClose}
+    >
+      {statement !== null && <pre>{statement}</pre>}
+      <p>
+        {target === 'query'
+          ? `This interrupts whichever statement ${account} is running on the connection now. Its transaction keeps its locks.`
+          : `This disconnects ${account}, rolls back the transaction and releases its locks.`}
+      </p>
+      {error instanceof LoginRequired ? (
+        <LoginForm
+          purpose="Log in with an account that may kill this connection."
+          onLogin={() => setError(undefined)}
+        />
+      ) : (
+        <>
+          {error !== undefined && <Failure>{error.message}</Failure>}
+          <button type="button" class="danger primary" onClick={confirm}>
+            Kill
+          </button>
+        </>
+      )}
+    </Dialog>
+  );
+}
+
+function victimOf({ connectionId, account, statement }: OpenTransaction, target: Victim['target']): Victim {
+  return { target, id: connectionId, account, statement };
+}
+
+function Party({ transaction, nowMs }: { readonly transaction: OpenTransaction; readonly nowMs: number }) {
+  const { connectionId, account, startedMs, statement, locks } = transaction;
+  return (
+    <>
+      <code class="clamped">{statement ?? '(the statement is unknown)'}</code>
+      <p class="quiet">
+        Connection {connectionId} of {account}, open for {duration(Math.max(0, nowMs - startedMs))}, with{' '}
+        {plural(locks, 'lock')}.
+      </p>
+    </>
+  );
+}
+
+function Wait({ wait, nowMs, choose }: { readonly wait: LockWait; readonly nowMs: number; readonly choose: Choose }) {
+  const { waiter, holder, waitedMs, object } = wait;
+  return (
+    <li class="wait">
+      <div>
+        <h3>
+          Waiting {duration(waitedMs)} {object !== null && `for ${object}`}
+        </h3>
+        <Party transaction={waiter} nowMs={nowMs} />
+        <KillButton victim={victimOf(waiter, 'query')} choose={choose} />
+      </div>
+      <div>
+        <h3>Blocked by {holder?.isIdle === true && <Badge tone="warning">idle transaction</Badge>}</h3>
+        {holder === null ? (
+          <p class="quiet">
+            A transaction without a connection. It may be a prepared XA transaction, which XA RECOVER lists, or one
+            whose gateway has died.
+          </p>
+        ) : (
+          <>
+            <Party transaction={holder} nowMs={nowMs} />
+            <KillButton victim={victimOf(holder, 'connection')} choose={choose} />
+          </>
+        )}
+      </div>
+    </li>
+  );
+}
+
+function Lists({
+  data: { waits, running, idle },
+  nowMs,
+  choose,
+}: {
+  readonly data: Data;
+  readonly nowMs: number;
+  readonly choose: Choose;
+}) {
+  return (
+    <>
+      <Card title="Lock waits">
+        {waits.length === 0 ? (
+          <Empty title="No statement is waiting for a row lock" />
+        ) : (
+          <ul>
+            {waits.map((wait) => (
+              <Wait key={wait.waiter.connectionId} wait={wait} nowMs={nowMs} choose={choose} />
+            ))}
+          </ul>
+        )}
+      </Card>
+      <Card title="Running statements" note="longest first">
+        <Table<RunningStatement>
+          columns={[
+            { title: 'Statement', kind: 'wide', cell: ({ statement }) => <code class="clamped">{statement}</code> },
+            numeric('Time', (row) => row.seconds, seconds),
+            { title: 'State', cell: ({ state }) => state },
+            { title: 'Account', cell: ({ account }) => account },
+            { title: 'Gateway', cell: ({ gateway }) => gateway },
+            {
+              title: 'Action',
+              kind: 'action',
+              cell: (row) => <KillButton victim={{ ...row, target: 'query' }} choose={choose} />,
+            },
+          ]}
+          rows={running}
+          keyOf={({ id }) => id}
+          empty={<Empty title="No statement is running" />}
+        />
+      </Card>
+      <Card title="Idle transactions" note="oldest first">
+        <Table<OpenTransaction>
+          columns={[
+            {
+              title: 'Latest write, or latest statement',
+              kind: 'wide',
+              cell: ({ statement }) => <code class="clamped">{statement}</code>,
+            },
+            numeric('Open for', ({ startedMs }) => Math.max(0, nowMs - startedMs), duration),
+            numeric('Locks', ({ locks }) => locks, count),
+            numeric('Writes', ({ writes }) => writes, count),
+            { title: 'Account', cell: ({ account }) => account },
+            {
+              title: 'Action',
+              kind: 'action',
+              cell: (row) => <KillButton victim={victimOf(row, 'connection')} choose={choose} />,
+            },
+          ]}
+          rows={idle}
+          keyOf={({ connectionId }) => connectionId}
+          empty={<Empty title="No connection is idle inside a transaction" />}
+        />
+      </Card>
+    </>
+  );
+}
+
+export function Activity({ status }: { readonly status: Status }) {
+  const [victim, choose] = useState<Victim>();
+  return (
+    <>
+      <ViewHead title="Activity" />
+      <Await view={useView('activity', 3000)}>
+        {(data) => <Lists data={data} nowMs={status.nowMs} choose={choose} />}
+      </Await>
+      {victim !== undefined && <KillDialog victim={victim} onClose={() => choose(undefined)} />}
+    </>
+  );
+}

@@ -1,0 +1,125 @@
+/** Schema changes, backups and columnar replicas, with their progress. */
+
+import type { BackupJob, ColumnarJob, Jobs as Data, DdlJob, Status } from '../../reports/api.ts';
+import { bytes, count, duration, moment, plural } from '../format.ts';
+import { Await, Badge, Card, Empty, Meter, type Tone, ViewHead } from '../parts/layout.tsx';
+import { type Column, numeric, Table } from '../parts/table.tsx';
+import { useView } from '../server.ts';
+
+const DDL_STATES: Readonly<Record<string, readonly [Tone, string]>> = {
+  queueing: ['plain', 'Queued'],
+  running: ['info', 'Running'],
+  cancelling: ['warning', 'Cancelling'],
+  rollingback: ['warning', 'Rolling back'],
+  synced: ['good', 'Completed'],
+  cancelled: ['bad', 'Cancelled'],
+  'rollback done': ['bad', 'Rolled back'],
+};
+const BACKUP_TONES = { Running: 'info', Completed: 'good', Failed: 'bad' } as const;
+
+function DdlState({ job }: { readonly job: DdlJob }) {
+  const [tone, text] = DDL_STATES[job.state] ?? ['plain', job.state];
+  return <Badge tone={tone}>{text}</Badge>;
+}
+
+function ddlProgress({ state, schemaState, rowsDone, rows }: DdlJob) {
+  if (rowsDone === 0) return state === 'running' ? schemaState : '–';
+  if (state !== 'running' || rows === null || rows < rowsDone) return plural(rowsDone, 'row');
+  return <Meter share={rowsDone / rows} label={`${count(rowsDone)} of about ${plural(rows, 'row')}`} />;
+}
+
+function timeColumns<Job extends Pick<DdlJob, 'startedMs' | 'finishedMs'>>(nowMs: number): Column<Job>[] {
+  const took = ({ startedMs, finishedMs }: Job): number | null =>
+    startedMs === null ? null : Math.max(0, (finishedMs ?? nowMs) - startedMs);
+  return [
+    numeric('Started', ({ startedMs }) => startedMs, moment),
+    numeric('Duration', took, (ms) => (typeof ms === 'number' && ms < 1000 ? '< 1 s' : duration(ms))),
+  ];
+}
+
+function Lists({ data: { ddl, backups, columnar }, nowMs }: { readonly data: Data; readonly nowMs: number }) {
+  const backupCell = ({ kind, target, message }: BackupJob) => (
+    <>
+      {kind} <code>{target}</code>
+      {message !== '' && <p class="reason quiet">{message}</p>}
+    </>
+  );
+  return (
+    <>
+      <Card title="Schema changes" note="running and recent">
+        <Table<DdlJob>
+          columns={[
+            {
+              title: 'Job',
+              kind: 'wide',
+              cell: ({ type, name }) => (
+                <>
+                  {type} <code>{name}</code>
+                </>
+              ),
+            },
+            { title: 'State', cell: (job) => <DdlState job={job} /> },
+            { title: 'Progress', cell: ddlProgress },
+            ...timeColumns<DdlJob>(nowMs),
+          ]}
+          rows={ddl}
+          keyOf={({ id }) => id}
+          empty={<Empty title="The schema has not been changed yet" />}
+        />
+      </Card>
+      <Card title="Backups and restores" note="since each gateway started">
+        <Table<BackupJob>
+          columns={[
+            { title: 'Job', kind: 'wide', cell: backupCell },
+            { title: 'State', cell: ({ state }) => <Badge tone={BACKUP_TONES[state]}>{state}</Badge> },
+            { title: 'Progress', cell: ({ progress, state }) => <Meter share={progress} tone={BACKUP_TONES[state]} /> },
+            numeric('Size', (job) => job.bytes, bytes),
+            ...timeColumns<BackupJob>(nowMs),
+          ]}
+          rows={backups}
+          keyOf={({ gateway, startedMs }) => `${gateway} ${startedMs}`}
+          empty={
+            <Empty title="No backup or restore has run">
+              Take a backup with <code>shoal backup</code>.
+            </Empty>
+          }
+        />
+      </Card>
+      <Card title="Columnar replicas" note="as each gateway sees them">
+        <Table<ColumnarJob>
+          columns={[
+            { title: 'Table', kind: 'wide', cell: ({ name }) => <code>{name}</code> },
+            { title: 'Gateway', cell: ({ gateway }) => gateway },
+            { title: 'Origin', cell: ({ origin }) => (origin === 'AUTOMATIC' ? 'automatic' : origin) },
+            {
+              title: 'State',
+              cell: ({ available }) =>
+                available === 1 ? <Badge tone="good">Ready</Badge> : <Badge tone="info">Not ready</Badge>,
+            },
+            {
+              title: 'Progress',
+              cell: ({ progress, available }) => <Meter share={progress} tone={available === 1 ? 'good' : 'info'} />,
+            },
+            numeric('Size', (job) => job.bytes, bytes),
+          ]}
+          rows={columnar}
+          keyOf={({ name, gateway }) => `${name} ${gateway}`}
+          empty={
+            <Empty title="No table has a columnar replica">
+              Add one with <code>ALTER TABLE … SET TIFLASH REPLICA 1</code>.
+            </Empty>
+          }
+        />
+      </Card>
+    </>
+  );
+}
+
+export function Jobs({ status }: { readonly status: Status }) {
+  return (
+    <>
+      <ViewHead title="Jobs" />
+      <Await view={useView('jobs', 3000)}>{(data) => <Lists data={data} nowMs={status.nowMs} />}</Await>
+    </>
+  );
+}

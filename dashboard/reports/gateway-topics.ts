@@ -1,0 +1,97 @@
+/**
+ * The details that a gateway reports to the dashboard of any gateway: the state that its system tables show only for
+ * itself. Each list is limited, because the reports travel through the KV store.
+ */
+
+import { openInternalSession, resultOf, type SqlLayer } from '../../sql/index.ts';
+import type { BackupJob, BinlogReader, ColumnarJob, Digest, FailedStatement } from './api.ts';
+
+export const MAX_DIGESTS = 100;
+export const MAX_FAILURES = 50;
+const MAX_TEXT_CHARACTERS = 1024;
+
+/** The details that a process can add to its report, by topic. */
+export type Topics = Readonly<Record<string, (sinceMs: number) => unknown>>;
+
+export interface StatementsReport {
+  readonly digests: readonly Digest[];
+  readonly failures: readonly FailedStatement[];
+}
+
+export interface JobsReport {
+  readonly backups: readonly Omit<BackupJob, 'gateway'>[];
+  readonly columnar: readonly Omit<ColumnarJob, 'gateway'>[];
+}
+
+export type ReadersReport = readonly Omit<BinlogReader, 'gateway'>[];
+
+/**
+ * Runs a query of system tables in an internal session. The query must name its columns after the fields of `Row`, and
+ * give each the type of a string or a number.
+ */
+export async function systemRows<Row>({ sessions }: Pick<SqlLayer, 'sessions'>, query: string): Promise<Row[]> {
+  const session = openInternalSession(sessions);
+  try {
+    const plain = (value: unknown): unknown =>
+      value === null || typeof value === 'string' ? value : Number(String(value));
+    return (await resultOf(session, query)).map(
+      (row) => Object.fromEntries(Object.entries(row).map(([name, value]) => [name, plain(value)])) as Row,
+    );
+  } finally {
+    await session.close();
+  }
+}
+
+function statements({ context: { summaries } }: SqlLayer): StatementsReport {
+  const all = summaries.all();
+  const busiest = all.toSorted((a, b) => b.totalMs - a.totalMs).slice(0, MAX_DIGESTS);
+  const digests = busiest.map((summary) => ({
+    database: summary.schema,
+    text: summary.text?.slice(0, MAX_TEXT_CHARACTERS) ?? null,
+    sample: summary.sample,
+    count: summary.count,
+    errors: summary.errors,
+    totalMs: summary.totalMs,
+    maxMs: summary.mostMs,
+    p99Ms: summary.quantileMs(0.99),
+    rowsExamined: summary.rowsExamined,
+    rowsSent: summary.rowsSent,
+    rowsAffected: summary.rowsAffected,
+    fullScans: summary.scans,
+    lastSeenMs: summaries.dateOf(summary.lastMs),
+  }));
+  const failures = all.flatMap(({ schema, text, errors, lastFailure }): FailedStatement[] => {
+    if (lastFailure === undefined) return [];
+    const { errno, message, sample, atMs } = lastFailure;
+    const digest = text?.slice(0, MAX_TEXT_CHARACTERS) ?? null;
+    return [
+      { database: schema, digest, statement: sample, errno, message, count: errors, atMs: summaries.dateOf(atMs) },
+    ];
+  });
+  return { digests, failures: failures.sort((a, b) => b.atMs - a.atMs).slice(0, MAX_FAILURES) };
+}
+
+async function jobs(sql: SqlLayer): Promise<JobsReport> {
+  const backups = (sql.context.backups?.records ?? []).map((record) => {
+    const { kind, target, state, progress, bytes, startedMs, finishedMs = null, message } = record;
+    return { kind, target, state, progress, bytes, startedMs, finishedMs, message };
+  });
+  const columnar = await systemRows<JobsReport['columnar'][number]>(
+    sql,
+    `SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME) AS name, ORIGIN AS origin, AVAILABLE AS available, PROGRESS AS progress,
+      MEMORY_BYTES + FILE_BYTES AS bytes FROM information_schema.COLUMNAR_COPIES WHERE ORIGIN <> 'NONE' ORDER BY 1 LIMIT 100`,
+  );
+  return { backups, columnar };
+}
+
+function readers(sql: SqlLayer): Promise<ReadersReport> {
+  return systemRows(
+    sql,
+    `SELECT CONCAT(USER, '@', HOST) AS account, FILE AS file, POSITION AS position, BEHIND_BYTES AS lagBytes,
+      BEHIND_SECONDS AS lagSeconds FROM information_schema.BINLOG_READERS ORDER BY BEHIND_SECONDS DESC LIMIT 100`,
+  );
+}
+
+export function gatewayTopics(sql: SqlLayer): Topics {
+  return { statements: () => statements(sql), jobs: () => jobs(sql), readers: () => readers(sql) };
+}

@@ -1,0 +1,98 @@
+/** Finds the problems that PD does not see: processes that do not respond, and what the processes report themselves. */
+
+import { type Problem, problem } from '../../pd/index.ts';
+import type { MemberReport } from '../../sql/index.ts';
+import type { PdHealth, StoreSummary } from './pd-health.ts';
+import type { MetricReport } from './samples.ts';
+
+const NAMES: Readonly<Record<MemberReport['type'], string>> = {
+  tidb: 'Gateway',
+  pd: 'PD member',
+  tikv: 'Store',
+  binlog: 'Binlog node',
+  tiflash: 'Columnar node',
+};
+
+/** `reports` are those of the topic `metrics`. `observer` names the process that has collected them. */
+export function memberProblems(reports: readonly MemberReport[], pd: PdHealth, observer: string): readonly Problem[] {
+  const isExplained = ({ storeId }: StoreSummary): boolean =>
+    pd.problems.some(
+      (one) => one.storeId === storeId && (one.condition === 'store-down' || one.condition === 'store-failed'),
+    );
+  const stores = pd.stores.filter((store) => !isExplained(store));
+  const isSilent = ({ address }: StoreSummary): boolean =>
+    reports.some(({ type, instance, isDown }) => type === 'tikv' && instance === address && isDown === true);
+  return [
+    ...stores.flatMap((store) => {
+      const found = isSilent(store) ? silentStore(store, pd, observer) : unassessedStore(store, pd);
+      return found.length > 0 ? found : brokenLinks(store, reports);
+    }),
+    ...reports.flatMap((report) => processProblems(report, pd)),
+  ];
+}
+
+function nameOf({ storeId, address }: StoreSummary): string {
+  return `Store ${storeId} at ${address}`;
+}
+
+function silentStore(store: StoreSummary, pd: PdHealth, observer: string): readonly Problem[] {
+  const subject = { storeId: store.storeId, address: store.address };
+  if (!pd.isAssessed) return [problem('store-down', `${nameOf(store)} is down`, subject)];
+  const message = `${nameOf(store)} does not respond to ${observer}, although PD has heard from it recently`;
+  return [problem('store-unreachable', message, subject)];
+}
+
+/** A PD that reports no problems still knows the state of a store. */
+function unassessedStore(store: StoreSummary, pd: PdHealth): readonly Problem[] {
+  const { storeId, address, state } = store;
+  if (pd.isAssessed || (state !== 'down' && state !== 'disconnected')) return [];
+  return [problem('store-down', `${nameOf(store)} is ${state}`, { storeId, address })];
+}
+
+function brokenLinks(store: StoreSummary, reports: readonly MemberReport[]): readonly Problem[] {
+  const { storeId, address } = store;
+  return reports
+    .filter((report) => metricsOf(report)?.unreachableStores?.includes(storeId) === true)
+    .map(({ type, instance }) => {
+      const message = `${NAMES[type]} at ${instance} cannot reach store ${storeId} at ${address}`;
+      return problem('store-unreachable', message, { storeId, address });
+    });
+}
+
+function metricsOf({ details }: MemberReport): MetricReport | undefined {
+  return details as MetricReport | undefined;
+}
+
+function processProblems(report: MemberReport, pd: PdHealth): readonly Problem[] {
+  const { type, instance: address, isDown } = report;
+  const name = `${NAMES[type]} at ${address}`;
+  const isListedStore = type === 'tikv' && pd.stores.some((store) => store.address === address);
+  if (isDown === true) return isListedStore ? [] : [problem('process-down', `${name} is down`, { address })];
+  const { failure, current } = metricsOf(report) ?? {};
+  const { regionsWithoutMajority: regions = 0, binlogHistoryLost = 0, replicationErrno = 0 } = current ?? {};
+  const found: Problem[] = [];
+  if (failure !== undefined && !pd.problems.some((one) => one.address === address))
+    found.push(problem('process-failing', `${name} cannot serve: ${failure}`, { address }));
+  if (current?.isPdDiskFull === 1) found.push(problem('pd-disk-trouble', `${name} has a full disk`, { address }));
+  if (current?.isPdDiskSlow === 1) found.push(problem('pd-disk-trouble', `${name} has a slow disk`, { address }));
+  // A PD with the wrong data takes this cluster's own processes for foreign ones.
+  const isPdWrong = pd.problems.some(({ condition }) => condition === 'pd-wrong-cluster');
+  if ((current?.foreignRequests ?? 0) > 0 && !isPdWrong)
+    found.push(problem('foreign-cluster', `${name} is refusing requests from another cluster`, { address }));
+  if (regions > 0 && !pd.isAssessed)
+    found.push(
+      problem(
+        'quorum-lost',
+        regions === 1 ? '1 region has lost its quorum' : `${regions} regions have lost their quorum`,
+      ),
+    );
+  if (binlogHistoryLost > 0)
+    found.push(
+      problem('binlog-history-lost', 'The binlog has stopped because history that it needs was garbage collected', {
+        address,
+      }),
+    );
+  if (replicationErrno > 0)
+    found.push(problem('replication-error', `A replication channel has error ${replicationErrno}`, { address }));
+  return found;
+}

@@ -1,0 +1,92 @@
+/** Asks PD for the stores and for the problems that it sees. If PD does not respond, that is the problem. */
+
+import type { Timers } from '../../base/index.ts';
+import { PdError, type Problem, problem, type StoreAnswer } from '../../pd/index.ts';
+import type { ClusterView } from '../../tikv-lite/index.ts';
+import { LastKnown } from './last-known.ts';
+import { lostQuorums, withTikvRemedy } from './tikv-problems.ts';
+
+/** Longer than the timeout of a call to PD, whose own error says more. */
+const PD_WAIT_MS = 4000;
+
+export type StoreSummary = Pick<
+  StoreAnswer,
+  'storeId' | 'address' | 'state' | 'version' | 'labels' | 'regionCount' | 'leaderCount'
+> & {
+  /** Set for TiKV's stores, which send no report of their own. */
+  readonly disk?: { readonly freeBytes: number; readonly capacityBytes: number };
+};
+
+export interface PdHealth {
+  /** Without tombstones. While PD does not respond, these are the stores that it listed last. */
+  readonly stores: readonly StoreSummary[];
+  readonly problems: readonly Problem[];
+  /** False if PD does not respond, or cannot report problems because it is TiKV's or of an earlier version. */
+  readonly isAssessed: boolean;
+}
+
+export class PdObserver {
+  readonly #cluster: ClusterView;
+  readonly #known: LastKnown<PdHealth>;
+  readonly #quorums: LastKnown<readonly Problem[]>;
+
+  constructor(cluster: ClusterView, timers: Timers) {
+    this.#cluster = cluster;
+    this.#known = new LastKnown<PdHealth>(timers, PD_WAIT_MS, { stores: [], problems: [], isAssessed: false });
+    this.#quorums = new LastKnown<readonly Problem[]>(timers, PD_WAIT_MS, []);
+  }
+
+  async ask(): Promise<PdHealth> {
+    const { value, error } = await this.#known.refresh(() => this.#load());
+    return error === undefined ? value : { stores: value.stores, problems: [problemOf(error)], isAssessed: false };
+  }
+
+  /** On TiKV, adds the lost quorums that follow from the stores that are down, and gives the remedies for TiKV. */
+  async complete(found: readonly Problem[]): Promise<readonly Problem[]> {
+    const cluster = this.#cluster;
+    if (cluster.isTikv !== true) return found;
+    const down = new Set(
+      found.flatMap(({ condition, storeId }) => (condition === 'store-down' ? (storeId ?? []) : [])),
+    );
+    const quorums = down.size === 0 ? [] : (await this.#quorums.refresh(() => lostQuorums(cluster, down))).value;
+    return [...found, ...quorums].map(withTikvRemedy);
+  }
+
+  async #load(): Promise<PdHealth> {
+    const cluster = this.#cluster;
+    const [health, listed] = await Promise.all([
+      cluster.ask({ kind: 'health' }).catch(unlessUnsupported),
+      cluster.ask({ kind: 'stores' }).catch(unlessUnsupported),
+    ]);
+    const stores: readonly StoreSummary[] =
+      listed ??
+      (await cluster.stores()).map(({ store, report, condition, figures }) => ({
+        ...store,
+        state: condition,
+        regionCount: figures?.regions.count ?? report?.regionCount ?? 0,
+        leaderCount: figures?.leaders.count ?? report?.leaderCount ?? 0,
+        ...(figures &&
+          report &&
+          report.capacityBytes > 0 && {
+            disk: { freeBytes: report.availableBytes, capacityBytes: report.capacityBytes },
+          }),
+      }));
+    return {
+      stores: stores.filter(({ state }) => state !== 'tombstone'),
+      problems: health?.problems ?? [],
+      isAssessed: health !== undefined,
+    };
+  }
+}
+
+/** TiKV's PD has no administration API, and an earlier version of Shoal calls an unknown request invalid. */
+function unlessUnsupported(error: unknown): undefined {
+  if (error instanceof PdError && (error.kind === 'unsupported' || error.kind === 'invalid-value')) return undefined;
+  throw error;
+}
+
+function problemOf(error: Error): Problem {
+  if (error instanceof PdError && (error.kind === 'cluster-mismatch' || error.kind === 'not-bootstrapped'))
+    return problem('pd-wrong-cluster', `PD has no data of this cluster: ${error.message}`);
+  return problem('pd-unavailable', `PD is unavailable, so no transaction can start: ${error.message}`);
+}

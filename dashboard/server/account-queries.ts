@@ -1,0 +1,71 @@
+/** The statements that the dashboard runs with the privileges of an account: plans, the schema browser and KILL. */
+
+import { HTTPException } from 'hono/http-exception';
+import { type FieldType, fieldTypes } from '../../engine/index.ts';
+import { type BoundParameter, boundText, CapturingWriter, type ClientSession, resultOf } from '../../sql/index.ts';
+import type { Plan, SchemaObject } from '../reports/api.ts';
+
+const EXPLAINABLE = /^(\(|select\b|with\b|table\b|insert\b|replace\b|update\b|delete\b)/i;
+/** White space and comments, except those that MySQL executes. */
+const LEADING_COMMENT = /^(\s+|\/\*(?!!)[\s\S]*?\*\/|(--\s|#).*)/;
+const MAX_OBJECTS = 2000;
+
+function withoutLeadingComments(sql: string): string {
+  let text = sql;
+  for (let match = LEADING_COMMENT.exec(text); match !== null; match = LEADING_COMMENT.exec(text)) {
+    text = text.slice(match[0].length);
+  }
+  return text;
+}
+
+function standIn(type: FieldType | undefined): BoundParameter {
+  if (type?.class === 'datetime') return boundText('2000-01-01');
+  return type?.class === 'string' || type?.class === 'bytes' ? boundText('1') : { value: 1, type: fieldTypes.bigint() };
+}
+
+async function execute(
+  session: ClientSession,
+  sql: string,
+  parametersOf: (types: readonly (FieldType | undefined)[]) => readonly BoundParameter[],
+): Promise<readonly (readonly string[])[]> {
+  const { statementId, parameterTypes } = await session.prepare(Buffer.from(sql, 'utf8'));
+  const writer = new CapturingWriter();
+  await session.execute(statementId, parametersOf(parameterTypes), writer);
+  return writer.resultRows.map((row) =>
+    row.map((value) => String(value instanceof Uint8Array ? Buffer.from(value) : value)),
+  );
+}
+
+/** Returns the plan that the statement would get now, without running it. Throws SqlError or HTTPException 400. */
+export async function planOf(session: ClientSession, database: string | null, sql: string): Promise<Plan> {
+  const statement = withoutLeadingComments(sql);
+  if (!EXPLAINABLE.test(statement)) throw new HTTPException(400, { message: 'This kind of statement has no plan.' });
+  if (database !== null && database !== '') session.useDatabase(database);
+  let hasPlaceholders = false;
+  const rows = await execute(session, `EXPLAIN FORMAT=TREE ${statement}`, (types) => {
+    hasPlaceholders = types.length > 0;
+    return types.map(standIn);
+  });
+  return { tree: rows[0]?.[0] ?? '', hasPlaceholders };
+}
+
+/** Lists the databases, tables or columns that the account may see. */
+export async function schemaObjects(
+  session: ClientSession,
+  database?: string,
+  table?: string,
+): Promise<SchemaObject[]> {
+  const names = [database, table].filter((name) => name !== undefined);
+  const query = [
+    "SELECT SCHEMA_NAME, '' FROM information_schema.SCHEMATA ORDER BY 1",
+    `SELECT TABLE_NAME, IF(TABLE_TYPE = 'VIEW', 'view', '') FROM information_schema.TABLES WHERE TABLE_SCHEMA = ? ORDER BY 1`,
+    `SELECT COLUMN_NAME, CONCAT(COLUMN_TYPE, IF(COLUMN_KEY = 'PRI', ', key', '')) FROM information_schema.COLUMNS
+      WHERE TABLE_SCHEMA = ? AND TABLE_NAME = ? ORDER BY ORDINAL_POSITION`,
+  ][names.length];
+  const rows = await execute(session, `${query} LIMIT ${MAX_OBJECTS}`, () => names.map(boundText));
+  return rows.map(([name = '', detail = '']) => ({ name, detail }));
+}
+
+export async function kill(session: ClientSession, target: 'QUERY' | 'CONNECTION', id: number): Promise<void> {
+  await resultOf(session, `KILL ${target} ${id}`);
+}

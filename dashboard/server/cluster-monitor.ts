@@ -1,0 +1,145 @@
+/** The views that come from all processes of the cluster: its status, its graphs and its heat map. */
+
+import { defined, type Env, reportIfBug } from '../../base/index.ts';
+import { healthOf, type Problem, problem } from '../../pd/index.ts';
+import { type DetailRequest, type MemberReport, type SqlLayer, tablesById } from '../../sql/index.ts';
+import type { HeatMap, History, Member, Status } from '../reports/api.ts';
+import type { HeatRound } from '../reports/heat-history.ts';
+import { LastKnown, type Refreshed } from '../reports/last-known.ts';
+import { memberProblems } from '../reports/member-problems.ts';
+import { PdObserver } from '../reports/pd-health.ts';
+import type { MetricReport, Sample } from '../reports/samples.ts';
+import { historyOf, loadOf } from './graphs.ts';
+import { heatMapOf } from './heat-map.ts';
+import { gatewayReports, MemberHistories } from './member-reports.ts';
+import { SharedResult } from './shared-result.ts';
+import { currentSample, memberOf, roleOf } from './topology.ts';
+
+const REPORTS_LAST_MS = 2000;
+/** Longer than the time after which a request gives up on one unresponsive gateway. */
+const GATEWAYS_WAIT_MS = 4000;
+
+type ClusterStatus = Pick<Status, 'state' | 'problems' | 'problemDetails' | 'members' | 'load' | 'isTikv'>;
+
+interface Survey extends Pick<Status, 'members' | 'load'> {
+  readonly found: readonly Problem[];
+}
+
+export class ClusterMonitor {
+  readonly #env: Env;
+  readonly #sql: SqlLayer;
+  readonly #isCluster: boolean;
+  readonly #samples = new MemberHistories<Sample>();
+  readonly #heat = new MemberHistories<HeatRound>();
+  readonly #pd: PdObserver;
+  readonly #gateways: LastKnown<readonly MemberReport[]>;
+  readonly #status: SharedResult<Survey>;
+  readonly #heatReports: SharedResult<unknown>;
+  /** Shown while the cluster does not respond. */
+  #lastMembers: Status['members'] = [];
+
+  constructor(env: Env, sql: SqlLayer) {
+    this.#env = env;
+    this.#sql = sql;
+    this.#isCluster = sql.context.gateways !== undefined;
+    this.#pd = new PdObserver(defined(sql.context.cluster, 'a server with a dashboard has a PD'), env.timers);
+    this.#gateways = new LastKnown<readonly MemberReport[]>(env.timers, GATEWAYS_WAIT_MS, []);
+    this.#status = new SharedResult(env, REPORTS_LAST_MS, () => this.#collectStatus());
+    this.#heatReports = new SharedResult(env, REPORTS_LAST_MS, () => this.#collectHeat());
+  }
+
+  /** `ownFailure` resolves to the reason why this gateway's health check fails, if it does. */
+  async status(ownFailure: Promise<string | undefined>): Promise<ClusterStatus> {
+    const { found, members, load } = await this.#status.get().catch(
+      (error: unknown): Survey => ({
+        found: [
+          problem(
+            'server-unavailable',
+            `The members are shown as last seen: ${error instanceof Error ? error.message : String(error)}`,
+          ),
+        ],
+        members: this.#lastMembers.map(unknown),
+        load: loadOf([]),
+      }),
+    );
+    const failure = await ownFailure;
+    const own =
+      failure === undefined ? [] : [problem('server-unavailable', `This server cannot run queries: ${failure}`)];
+    const { state, problems } = healthOf([...own, ...found]);
+    const isTikv = this.#sql.context.cluster?.isTikv === true;
+    return { state, problems: problems.map(({ message }) => message), problemDetails: problems, members, load, isTikv };
+  }
+
+  /** While the cluster does not respond, the graphs end at the last samples that were collected. */
+  async history(spanMs: number): Promise<History> {
+    await this.#status.get().catch(reportIfBug);
+    const members = this.#samples.members.map(({ type, instance, entries }) => {
+      const role = roleOf(type, this.#isCluster);
+      return { name: `${role} ${instance}`, hasData: role !== 'gateway' && role !== 'pd', samples: entries };
+    });
+    return historyOf(
+      members.sort((a, b) => a.name.localeCompare(b.name)),
+      this.#env.clock.nowMs(),
+      spanMs,
+    );
+  }
+
+  async heat(spanMs: number): Promise<HeatMap> {
+    await this.#heatReports.get();
+    const rounds = this.#heat.members.flatMap(({ entries }) => entries);
+    return heatMapOf(rounds, tablesById(this.#sql.catalog.snapshot()), this.#env.clock.nowMs(), spanMs);
+  }
+
+  async #collectStatus(): Promise<Survey> {
+    const { context } = this.#sql;
+    let listError: Error | undefined;
+    const collect = async (sinceMs: number): Promise<readonly MemberReport[]> => {
+      const request = { topic: 'metrics', sinceMs };
+      const [gateways, others = []] = await Promise.all([
+        this.#gatewayReports(request),
+        context.members?.others(request),
+      ]);
+      listError = gateways.error;
+      return [...gateways.value, ...others];
+    };
+    const [reports, pd] = await Promise.all([
+      this.#samples.update(this.#env.clock.nowMs(), collect, (details) => (details as MetricReport).samples),
+      this.#pd.ask(),
+    ]);
+    const found = [...(await this.#pd.complete([...pd.problems, ...memberProblems(reports, pd, 'this gateway')]))];
+    const members = reports.map((report) => memberOf(report, pd.stores, this.#isCluster));
+    if (listError !== undefined) {
+      found.push(problem('status-incomplete', `The other gateways cannot be asked: ${listError.message}`));
+      const unheard = this.#lastMembers.filter(
+        ({ role, address }) => role === 'gateway' && address !== context.address,
+      );
+      members.push(...unheard.map(unknown));
+    }
+    this.#lastMembers = members.sort((a, b) => a.address.localeCompare(b.address));
+    return { found, members, load: loadOf(reports.flatMap((report) => currentSample(report) ?? [])) };
+  }
+
+  /** Gateways reach each other through the stores, so during an outage there is only this gateway's report. */
+  async #gatewayReports(request: DetailRequest): Promise<Refreshed<readonly MemberReport[]>> {
+    const { context } = this.#sql;
+    const all = await this.#gateways.refresh(() => gatewayReports(context, request));
+    if (all.error === undefined) return all;
+    return {
+      value: await gatewayReports({ members: context.members, address: context.address, gateways: undefined }, request),
+      error: all.error,
+    };
+  }
+
+  #collectHeat(): Promise<unknown> {
+    const { context } = this.#sql;
+    const collect = async (sinceMs: number): Promise<readonly MemberReport[]> => {
+      const request = { topic: 'heat', sinceMs };
+      return this.#isCluster ? ((await context.members?.others(request)) ?? []) : gatewayReports(context, request);
+    };
+    return this.#heat.update(this.#env.clock.nowMs(), collect, (details) => details as readonly HeatRound[]);
+  }
+}
+
+function unknown(member: Member): Member {
+  return { ...member, state: 'Unknown', cpuCores: null, memoryBytes: null, memory: null };
+}

@@ -1,0 +1,276 @@
+/**
+ * The routes of the dashboard: the page at `/`, its files, the JSON under `/api/`, and `/kill`.
+ *
+ * Every route needs a visitor (`visitors.ts`), and every POST must come from the page. A local browser that is treated as
+ * root can look and kill statements. Anything else that runs SQL needs a login.
+ */
+
+import { fileURLToPath } from 'node:url';
+import type { Context, Hono } from 'hono';
+import { bodyLimit } from 'hono/body-limit';
+import { html } from 'hono/html';
+import { HTTPException } from 'hono/http-exception';
+import type { ContentfulStatusCode } from 'hono/utils/http-status';
+import { z } from 'zod';
+import { type Address, DiskError, type Env, reportIfBug } from '../../base/index.ts';
+import { SqlError } from '../../engine/index.ts';
+import type { MySqlServer, SqlLayer } from '../../sql/index.ts';
+import { type Actions, type Jobs, LOGIN_REQUIRED, SESSION_HEADER, TOKEN_HEADER, type Views } from '../reports/api.ts';
+import { HISTORY_MS } from '../reports/samples.ts';
+import { kill, planOf, schemaObjects } from './account-queries.ts';
+import { ClusterMonitor } from './cluster-monitor.ts';
+import { type ConsoleSession, ConsoleSessions, errorText } from './console-sessions.ts';
+import { SharedResult } from './shared-result.ts';
+import { activity, jobs, largestTables, replication, slowQueries, statements } from './sql-views.ts';
+import { addressOf, type Client, type Visitor, Visitors } from './visitors.ts';
+
+export interface DashboardOptions {
+  readonly env: Env;
+  readonly sql: SqlLayer;
+  readonly server: Pick<MySqlServer, 'newConnectionId'>;
+  /** The address of the MySQL port. */
+  readonly address: Address;
+}
+
+/** The files that the build makes from `dashboard/browser/`, with their content types. */
+const FILES = {
+  'app.js': 'text/javascript; charset=utf-8',
+  'app.css': 'text/css; charset=utf-8',
+  'icon.svg': 'image/svg+xml',
+} as const;
+
+const HEADERS = {
+  'Content-Security-Policy':
+    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; form-action 'self'; frame-ancestors 'none'; base-uri 'none'",
+  'Cache-Control': 'no-store',
+  'Cross-Origin-Resource-Policy': 'same-origin',
+  'X-Content-Type-Options': 'nosniff',
+} as const;
+
+const VIEW_LASTS_MS = 1000;
+const MAX_BODY_BYTES = 1 << 20;
+const MINUTE_MS = 60_000;
+
+type Handler<T> = (context: Context, visitor: Visitor) => Promise<T>;
+
+function page(token: string): ReturnType<typeof html> {
+  return html`<!doctype html>
+<html lang="en">
+<head>
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<title>Shoal</title>
+<link rel="icon" href="assets/icon.svg">
+<link rel="stylesheet" href="assets/app.css">
+<script type="module" src="assets/app.js"></script>
+</head>
+<body>
+<input type="hidden" name="token" value="${token}">
+<div id="app"></div>
+<noscript>The dashboard needs JavaScript. <a href="status">/status</a> and <a href="metrics">/metrics</a> do not.</noscript>
+</body>
+</html>`;
+}
+
+function failure(context: Context, error: unknown): Response {
+  if (error instanceof HTTPException) return error.getResponse();
+  if (error instanceof SqlError) return context.text(errorText(error), 409);
+  return context.text(error instanceof Error ? error.message : String(error), 503);
+}
+
+function loginRequired(): HTTPException {
+  return new HTTPException(LOGIN_REQUIRED as ContentfulStatusCode, { message: 'Log in to do this.' });
+}
+
+/** Returns the time span that the `minutes` parameter asks for. */
+function spanOf({ req }: Context): number {
+  const spanMs = Math.floor(Number(req.query('minutes'))) * MINUTE_MS;
+  return spanMs > 0 && spanMs < HISTORY_MS ? spanMs : HISTORY_MS;
+}
+
+export class Dashboard {
+  readonly #options: DashboardOptions;
+  readonly #files: ReadonlyMap<string, string>;
+  readonly #visitors: Visitors;
+  readonly #consoles: ConsoleSessions;
+  readonly #activity: SharedResult<Views['activity']>;
+
+  private constructor(options: DashboardOptions, files: ReadonlyMap<string, string>) {
+    const { env, sql, server } = options;
+    this.#options = options;
+    this.#files = files;
+    this.#visitors = new Visitors(sql.sessions, env);
+    this.#consoles = new ConsoleSessions({
+      env,
+      sessions: sql.sessions,
+      newConnectionId: () => server.newConnectionId(),
+    });
+    this.#activity = this.#shared(activity);
+  }
+
+  /** Reads the browser's files once, because an upgrade may replace them while the process runs. */
+  static async open(options: DashboardOptions): Promise<Dashboard> {
+    const files = new Map<string, string>();
+    for (const name of Object.keys(FILES)) {
+      const path = fileURLToPath(new URL(`./dashboard/${name}`, import.meta.url));
+      const bytes = await options.env.disk.readFile(path);
+      if (bytes === undefined) throw new DiskError('ENOENT', `the dashboard's file ${path} is missing`);
+      files.set(name, Buffer.from(bytes).toString());
+    }
+    return new Dashboard(options, files);
+  }
+
+  /** `problem` returns the reason why the health check fails, if it does. */
+  mount(app: Hono, problem: () => Promise<string | undefined>): void {
+    const route = (method: 'GET' | 'POST', path: string, handle: Handler<Response>): void => {
+      app.on(method, path, bodyLimit({ maxSize: MAX_BODY_BYTES, onError: refuseLargeBody }), async (context) => {
+        for (const [name, value] of Object.entries(HEADERS)) context.header(name, value);
+        try {
+          return await handle(context, await this.#visitors.admit(context));
+        } catch (error) {
+          return failure(context, error);
+        }
+      });
+    };
+    route('GET', '/', async (context) => context.html(page(this.#visitors.token)));
+    for (const [name, type] of Object.entries(FILES)) {
+      route('GET', `/assets/${name}`, async (context) =>
+        context.body(this.#files.get(name) ?? '', 200, { 'Content-Type': type }),
+      );
+    }
+    for (const [name, view] of Object.entries(this.#views(problem))) {
+      route('GET', `/api/${name}`, async (context, visitor) => context.json<object>(await view(context, visitor)));
+    }
+    for (const [name, action] of Object.entries(this.#actions())) {
+      route('POST', `/api/${name}`, async (context, visitor) => {
+        this.#visitors.checkOrigin(context, context.req.header(TOKEN_HEADER));
+        return context.json<object>(await action(context, visitor));
+      });
+    }
+    route('POST', '/kill', (context, visitor) => this.#kill(context, visitor));
+  }
+
+  close(): Promise<void> {
+    return this.#consoles.close();
+  }
+
+  #shared<T>(load: (sql: SqlLayer) => Promise<T>): SharedResult<T> {
+    return new SharedResult(this.#options.env, VIEW_LASTS_MS, () => load(this.#options.sql));
+  }
+
+  #views(problem: () => Promise<string | undefined>): { readonly [Name in keyof Views]: Handler<Views[Name]> } {
+    const { env, sql, address } = this.#options;
+    const monitor = new ClusterMonitor(env, sql);
+    const getter = <T>(load: (sql: SqlLayer) => Promise<T>): Handler<T> => {
+      const result = this.#shared(load);
+      return () => result.get();
+    };
+    const allJobs = getter(jobs);
+    return {
+      status: async () => ({
+        ...(await monitor.status(problem())),
+        ...address,
+        version: sql.context.version,
+        nowMs: env.clock.nowMs(),
+        token: this.#visitors.token,
+      }),
+      history: (context) => monitor.history(spanOf(context)),
+      heat: (context) => monitor.heat(spanOf(context)),
+      tables: getter(largestTables),
+      statements: getter(statements),
+      slow: getter(slowQueries),
+      activity: () => this.#activity.get(),
+      jobs: async (context, visitor) => this.#visibleJobs(await allJobs(context, visitor), visitor),
+      replication: getter(replication),
+    };
+  }
+
+  #visibleJobs(all: Jobs, { user, host }: Visitor): Jobs {
+    const { loaded } = this.#options.sql.sessions;
+    if (['BACKUP_ADMIN', 'SUPER'].some((privilege) => loaded.holdsGlobally(user, host, privilege))) return all;
+    return { ...all, backups: all.backups.map((job) => ({ ...job, target: '', message: '' })) };
+  }
+
+  #actions(): { readonly [Name in keyof Actions]: Handler<Actions[Name][1]> } {
+    const consoles = this.#consoles;
+    const body = async <Shape extends z.ZodRawShape>({ req }: Context, shape: Shape) => {
+      const { data } = z.object(shape).safeParse(await req.json().catch(reportIfBug));
+      if (data === undefined) throw new HTTPException(400, { message: 'The body of the request is invalid.' });
+      return data;
+    };
+    return {
+      login: async (context) => {
+        const credentials = await body(context, { user: z.string().max(256), password: z.string().max(1024) });
+        const { id, session } = await consoles.logIn(await this.#visitors.logIn(context, credentials));
+        return { session: id, account: session.account };
+      },
+      logout: async (context) => {
+        await consoles.logOut(context.req.header(SESSION_HEADER) ?? '');
+        return {};
+      },
+      query: async (context) => {
+        const { sql } = await body(context, { sql: z.string() });
+        const session = await this.#console(context);
+        // The statement is cancelled if the browser stops waiting for it.
+        const { signal } = context.req.raw;
+        const cancel = (): void => session.cancel();
+        signal.addEventListener('abort', cancel);
+        return session.query(sql).finally(() => signal.removeEventListener('abort', cancel));
+      },
+      cancel: async (context) => {
+        (await this.#console(context)).cancel();
+        return {};
+      },
+      schema: async (context) => {
+        const { database, table } = await body(context, {
+          database: z.string().optional(),
+          table: z.string().optional(),
+        });
+        const { admission } = await this.#console(context);
+        return consoles.withSession(admission, (session) => schemaObjects(session, database, table));
+      },
+      plan: async (context, visitor) => {
+        const { database, sql } = await body(context, { database: z.string().nullable(), sql: z.string() });
+        return consoles.withSession(await this.#loggedIn(context, visitor), (session) =>
+          planOf(session, database, sql),
+        );
+      },
+    };
+  }
+
+  async #console(context: Context): Promise<ConsoleSession> {
+    const session = await this.#consoles.find(context.req.header(SESSION_HEADER) ?? '', addressOf(context));
+    if (session === undefined) throw loginRequired();
+    return session;
+  }
+
+  /** Returns the account of the console's login if the request names one, and otherwise the visitor's. */
+  async #loggedIn(context: Context, visitor: Visitor): Promise<Client> {
+    if (visitor.isLoggedIn && context.req.header(SESSION_HEADER) === undefined) return visitor;
+    return (await this.#console(context)).admission;
+  }
+
+  async #kill(context: Context, visitor: Visitor): Promise<Response> {
+    const { token, id, target } = await context.req.parseBody();
+    this.#visitors.checkOrigin(context, token);
+    if (typeof id !== 'string' || !/^\d{1,10}$/.test(id)) return context.text('The connection id is invalid.', 403);
+    const isConnection = target === 'connection';
+    const needsLogin = isConnection || context.req.header(SESSION_HEADER) !== undefined;
+    const client = needsLogin ? await this.#loggedIn(context, visitor) : visitor;
+    await this.#consoles.withSession(client, (session) =>
+      kill(session, isConnection ? 'CONNECTION' : 'QUERY', Number(id)),
+    );
+    this.#activity.expire();
+    return context.redirect('/', 303);
+  }
+}
+
+/**
+ * The HTTP server drops a connection whose request was not read to its end, so the client must not reuse it. The body is
+ * discarded first where possible, because a client that is still sending would see a reset instead of the response.
+ */
+async function refuseLargeBody(context: Context): Promise<Response> {
+  const { body } = context.req.raw;
+  if (body?.locked === false) await body.pipeTo(new WritableStream()).catch(reportIfBug);
+  return context.text('Payload Too Large', 413, { Connection: 'close' });
+}

@@ -1,0 +1,79 @@
+/** Collects the reports of the cluster's processes, and keeps the histories that they contain. */
+
+import { LruCache } from '../../base/index.ts';
+import type { DetailRequest, MemberReport, ServerContext } from '../../sql/index.ts';
+import { HISTORY_MS } from '../reports/samples.ts';
+
+const MAX_MEMBERS = 512;
+/** A request overlaps the previous one by this much, which covers the differences between the members' clocks. */
+const OVERLAP_MS = 30_000;
+
+type Cluster = Pick<ServerContext, 'members' | 'gateways' | 'address'>;
+
+export async function gatewayReports(
+  { members, gateways, address }: Cluster,
+  request: DetailRequest,
+): Promise<readonly MemberReport[]> {
+  if (gateways !== undefined) return gateways.reports(request);
+  return members === undefined ? [] : [{ ...(await members.own(request)), instance: address }];
+}
+
+/** Returns the details of each gateway that responds and knows the topic. */
+export async function gatewayDetails<Details>(
+  cluster: Cluster,
+  topic: string,
+): Promise<readonly (readonly [gateway: string, details: Details])[]> {
+  const reports = await gatewayReports(cluster, { topic, sinceMs: 0 });
+  return reports.flatMap(({ instance, details }) =>
+    details === undefined ? [] : [[instance, details as Details] as const],
+  );
+}
+
+export interface MemberEntries<Entry> {
+  readonly type: MemberReport['type'];
+  readonly instance: string;
+  /** Oldest first. */
+  readonly entries: readonly Entry[];
+}
+
+/**
+ * The last hour of one topic for all members. Only new entries are fetched. Those of a member that has since died or
+ * restarted are kept.
+ */
+export class MemberHistories<Entry extends { readonly atMs: number }> {
+  readonly #members = new LruCache<string, MemberEntries<Entry>>(MAX_MEMBERS);
+  /** The members that responded to the previous request, and its time. */
+  #upToDate = new Set<string>();
+  #updatedMs = 0;
+
+  get members(): readonly MemberEntries<Entry>[] {
+    return [...this.#members.entries.values()].sort((a, b) => a.instance.localeCompare(b.instance));
+  }
+
+  /** Returns the reports from which the entries were taken. */
+  async update(
+    nowMs: number,
+    collect: (sinceMs: number) => Promise<readonly MemberReport[]>,
+    entriesOf: (details: unknown) => readonly Entry[],
+  ): Promise<readonly MemberReport[]> {
+    const keyOf = ({ type, instance }: Omit<MemberEntries<Entry>, 'entries'>): string => `${type} ${instance}`;
+    const hasDetails = ({ details }: MemberReport): boolean => details !== undefined;
+    const sinceMs = Math.max(0, this.#updatedMs - OVERLAP_MS);
+    let reports = await collect(sinceMs);
+    const hasMissedSome = reports.filter(hasDetails).some((report) => !this.#upToDate.has(keyOf(report)));
+    if (sinceMs > 0 && hasMissedSome) reports = await collect(0);
+    for (const { type, instance, details } of reports.filter(hasDetails)) {
+      const known = this.#members.get(keyOf({ type, instance }))?.entries ?? [];
+      const added = entriesOf(details).filter(({ atMs }) => atMs > (known.at(-1)?.atMs ?? 0));
+      this.#members.set(keyOf({ type, instance }), { type, instance, entries: [...known, ...added] });
+    }
+    for (const member of this.members) {
+      const entries = member.entries.filter(({ atMs }) => atMs > nowMs - HISTORY_MS);
+      if (entries.length === 0) this.#members.delete(keyOf(member));
+      else this.#members.set(keyOf(member), { ...member, entries });
+    }
+    this.#upToDate = new Set(reports.filter(hasDetails).map(keyOf));
+    this.#updatedMs = nowMs;
+    return reports;
+  }
+}

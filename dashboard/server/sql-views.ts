@@ -1,0 +1,162 @@
+/** The views about statements, transactions, jobs and replication. Each covers all gateways. */
+
+import { physicalMsOf, type Ts } from '../../base/index.ts';
+import { clusterTransactions, lockText, type SqlLayer, type TransactionReport, tablesById } from '../../sql/index.ts';
+import type * as api from '../reports/api.ts';
+import {
+  type JobsReport,
+  MAX_DIGESTS,
+  MAX_FAILURES,
+  type ReadersReport,
+  type StatementsReport,
+  systemRows,
+} from '../reports/gateway-topics.ts';
+import { gatewayDetails } from './member-reports.ts';
+
+const MAX_ROWS = 100;
+
+const RUNNING = `SELECT ID AS id, INSTANCE AS gateway, CONCAT(USER, '@', HOST) AS account, DB AS \`database\`, TIME AS seconds,
+  STATE AS state, LEFT(INFO, 1024) AS statement FROM information_schema.CLUSTER_PROCESSLIST
+  WHERE COMMAND NOT IN ('Sleep', 'Binlog Dump', 'Binlog Dump GTID') AND ID <> 0 ORDER BY TIME DESC, ID LIMIT ${MAX_ROWS}`;
+
+const SLOW = `SELECT UNIX_TIMESTAMP(Time) * 1000 AS atMs, INSTANCE AS gateway, CONCAT(User, '@', Host) AS account,
+  DB AS \`database\`, LEFT(Query, 8192) AS statement, Query_time * 1000 AS tookMs, Process_keys AS rowsExamined,
+  Result_rows AS rowsSent FROM information_schema.CLUSTER_SLOW_QUERY ORDER BY Time DESC LIMIT ${MAX_ROWS}`;
+
+const TABLES = `SELECT TABLE_SCHEMA AS \`database\`, TABLE_NAME AS name, TABLE_ROWS AS \`rows\`, DATA_LENGTH + INDEX_LENGTH AS bytes
+  FROM information_schema.TABLES
+  WHERE TABLE_TYPE = 'BASE TABLE' AND TABLE_SCHEMA NOT IN ('mysql', 'sys', 'performance_schema') ORDER BY bytes DESC, 1, 2 LIMIT 20`;
+
+const DDL_JOBS = `SELECT JOB_ID AS id, CONCAT_WS('.', j.DB_NAME, NULLIF(j.TABLE_NAME, '')) AS name, JOB_TYPE AS type, STATE AS state,
+  SCHEMA_STATE AS schemaState, ROW_COUNT AS rowsDone, TABLE_ID AS tableId, UNIX_TIMESTAMP(START_TIME) * 1000 AS startedMs,
+  UNIX_TIMESTAMP(END_TIME) * 1000 AS finishedMs
+  FROM information_schema.DDL_JOBS j ORDER BY END_TIME IS NULL DESC, JOB_ID DESC LIMIT 30`;
+
+const CHANNELS = `SELECT CHANNEL_NAME AS name, CONCAT(HOST, ':', PORT) AS source,
+  CAST(r.SERVICE_STATE AS CHAR) AS receiver, CAST(a.SERVICE_STATE AS CHAR) AS applier,
+  IF(YEAR(APPLYING_TRANSACTION_IMMEDIATE_COMMIT_TIMESTAMP) > 0,
+    TIMESTAMPDIFF(SECOND, APPLYING_TRANSACTION_IMMEDIATE_COMMIT_TIMESTAMP, NOW()),
+    IF(r.SERVICE_STATE = 'ON' AND a.SERVICE_STATE = 'ON', 0, NULL)) AS lagSeconds,
+  CONCAT_WS(' ', NULLIF(a.LAST_ERROR_MESSAGE, ''), NULLIF(r.LAST_ERROR_MESSAGE, '')) AS error
+  FROM performance_schema.replication_connection_configuration
+  JOIN performance_schema.replication_connection_status r USING (CHANNEL_NAME)
+  JOIN performance_schema.replication_applier_status_by_worker a USING (CHANNEL_NAME) ORDER BY CHANNEL_NAME`;
+
+export function largestTables(sql: SqlLayer): Promise<readonly api.TableSize[]> {
+  return systemRows(sql, TABLES);
+}
+
+/** Combines the items that have the same key. */
+function merged<T>(items: readonly T[], keyOf: (item: T) => string, merge: (a: T, b: T) => T): T[] {
+  const byKey = new Map<string, T>();
+  for (const item of items) {
+    const known = byKey.get(keyOf(item));
+    byKey.set(keyOf(item), known === undefined ? item : merge(known, item));
+  }
+  return [...byKey.values()];
+}
+
+function addDigests(a: api.Digest, b: api.Digest): api.Digest {
+  return {
+    ...a,
+    count: a.count + b.count,
+    errors: a.errors + b.errors,
+    totalMs: a.totalMs + b.totalMs,
+    maxMs: Math.max(a.maxMs, b.maxMs),
+    p99Ms: Math.max(a.p99Ms, b.p99Ms),
+    rowsExamined: a.rowsExamined + b.rowsExamined,
+    rowsSent: a.rowsSent + b.rowsSent,
+    rowsAffected: a.rowsAffected + b.rowsAffected,
+    fullScans: a.fullScans + b.fullScans,
+    lastSeenMs: Math.max(a.lastSeenMs, b.lastSeenMs),
+  };
+}
+
+export async function statements({ context }: SqlLayer): Promise<api.Statements> {
+  const reports = (await gatewayDetails<StatementsReport>(context, 'statements')).map(([, report]) => report);
+  const digests = merged(
+    reports.flatMap((report) => report.digests),
+    ({ database, text }) => `${database}\0${text}`,
+    addDigests,
+  );
+  const failures = merged(
+    reports.flatMap((report) => report.failures),
+    ({ database, digest }) => `${database}\0${digest}`,
+    (a, b) => ({ ...(a.atMs > b.atMs ? a : b), count: a.count + b.count }),
+  );
+  return {
+    digests: digests.sort((a, b) => b.totalMs - a.totalMs).slice(0, MAX_DIGESTS),
+    failures: failures.sort((a, b) => b.atMs - a.atMs).slice(0, MAX_FAILURES),
+  };
+}
+
+export async function slowQueries(sql: SqlLayer): Promise<api.SlowQueries> {
+  const { globals } = sql.context;
+  return {
+    isLogOn: globals.number('slow_query_log') === 1,
+    thresholdMs: globals.number('long_query_time') * 1000,
+    queries: await systemRows(sql, SLOW),
+  };
+}
+
+function transactionOf(report: TransactionReport): api.OpenTransaction {
+  return {
+    connectionId: report.connectionId,
+    account: `${report.user}@${report.host}`,
+    startedMs: physicalMsOf(BigInt(report.id) as Ts),
+    isIdle: report.stage === null,
+    statement: report.statement ?? report.lastStatement ?? null,
+    locks: report.lockCount,
+    writes: report.writeCount,
+  };
+}
+
+export async function activity(sql: SqlLayer): Promise<api.Activity> {
+  const [running, reports] = await Promise.all([
+    systemRows<api.RunningStatement>(sql, RUNNING),
+    clusterTransactions(sql.context, false),
+  ]);
+  const byId = new Map(reports.map((report) => [report.id, transactionOf(report)]));
+  const tables = tablesById(sql.catalog.snapshot());
+  const waits = reports.flatMap((report): api.LockWait[] => {
+    const { waitsFor } = report;
+    if (waitsFor === undefined) return [];
+    // The values of the key are left out, because the PROCESS privilege does not allow reading data.
+    const lock = lockText(waitsFor, tables);
+    const object = lock === undefined ? null : `${lock.table.database}.${lock.table.info.name}`;
+    return [
+      { waiter: transactionOf(report), holder: byId.get(waitsFor.holder) ?? null, waitedMs: waitsFor.waitedMs, object },
+    ];
+  });
+  const idle = [...byId.values()].filter(({ isIdle, connectionId }) => isIdle && connectionId !== 0);
+  return {
+    running,
+    waits: waits.sort((a, b) => b.waitedMs - a.waitedMs).slice(0, MAX_ROWS),
+    idle: idle.sort((a, b) => a.startedMs - b.startedMs).slice(0, MAX_ROWS),
+  };
+}
+
+export async function jobs(sql: SqlLayer): Promise<api.Jobs> {
+  const [ddl, reports] = await Promise.all([
+    systemRows<Omit<api.DdlJob, 'rows'> & { readonly tableId: number }>(sql, DDL_JOBS),
+    gatewayDetails<JobsReport>(sql.context, 'jobs'),
+  ]);
+  const backups = reports.flatMap(([gateway, report]) => report.backups.map((job) => ({ ...job, gateway })));
+  const columnar = reports.flatMap(([gateway, report]) => report.columnar.map((job) => ({ ...job, gateway })));
+  return {
+    ddl: ddl.map(({ tableId, ...job }) => ({ ...job, rows: sql.catalog.statistics.rows(tableId) ?? null })),
+    backups: backups.sort((a, b) => b.startedMs - a.startedMs).slice(0, MAX_ROWS),
+    columnar: columnar.sort((a, b) => a.name.localeCompare(b.name) || a.gateway.localeCompare(b.gateway)),
+  };
+}
+
+export async function replication(sql: SqlLayer): Promise<api.Replication> {
+  const [channels, reports] = await Promise.all([
+    systemRows<api.Channel>(sql, CHANNELS),
+    gatewayDetails<ReadersReport>(sql.context, 'readers'),
+  ]);
+  return {
+    channels,
+    readers: reports.flatMap(([gateway, readers]) => readers.map((reader) => ({ ...reader, gateway }))),
+  };
+}

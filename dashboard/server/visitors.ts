@@ -1,0 +1,154 @@
+/**
+ * Decides who may see the dashboard, and which requests come from its own page.
+ *
+ * A visitor uses HTTP basic authentication with an account that has the PROCESS privilege. While root has no password, a
+ * browser on the server's machine needs no login, because a local MySQL client could log in as root too.
+ *
+ * During an outage the accounts cannot be read. A visitor who only looks is then checked against those last loaded.
+ */
+
+import { createHash, timingSafeEqual } from 'node:crypto';
+import { getConnInfo } from '@hono/node-server/conninfo';
+import type { Context } from 'hono';
+import { HTTPException } from 'hono/http-exception';
+import { type Env, LruCache } from '../../base/index.ts';
+import { SqlError } from '../../engine/index.ts';
+import { type Admission, checkPlainPassword, isStillAdmitted, type SqlSessionFactory } from '../../sql/index.ts';
+import { LastKnown } from '../reports/last-known.ts';
+
+const ROOT = 'root';
+/** The Host headers of a local browser. Any other name that resolves to this machine may be a DNS rebinding attack. */
+const OWN_NAMES = /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])(:\d+)?$/;
+const MAX_CACHED_PASSWORDS = 64;
+/** How long a request that only looks waits for the current accounts. */
+const ACCOUNTS_WAIT_MS = 2000;
+export const CLIENT_ATTRIBUTES: ReadonlyMap<string, string> = new Map([['_client_name', 'Shoal dashboard']]);
+
+/** A user name and the client's address, which together select an account. */
+export type Client = Pick<Admission, 'user' | 'host'>;
+
+export interface Visitor extends Client {
+  /** False for a local browser that is treated as root. */
+  readonly isLoggedIn: boolean;
+}
+
+interface Credentials {
+  readonly user: string;
+  readonly password: string;
+}
+
+export function addressOf(context: Context): string {
+  return (getConnInfo(context).remote.address ?? '').replace(/^::ffff:/, '');
+}
+
+/** Returns whether the request has a loopback Host header and did not pass through a proxy. */
+function isDirect({ req }: Context): boolean {
+  const isForwarded = ['x-forwarded-for', 'x-real-ip', 'forwarded'].some((name) => req.header(name) !== undefined);
+  return !isForwarded && OWN_NAMES.test(req.header('host') ?? '');
+}
+
+/** Browsers send Sec-Fetch-Site only to secure origins, and Origin with every POST. Other clients send neither. */
+function isCrossSite({ req }: Context): boolean {
+  const [site, origin] = [req.header('sec-fetch-site'), req.header('origin')];
+  if (site !== undefined) return site !== 'same-origin';
+  if (origin === undefined) return false;
+  return ![req.header('host'), req.header('x-forwarded-host')].includes(origin.replace(/^https?:\/\//, ''));
+}
+
+function basicCredentials({ req }: Context): Credentials | undefined {
+  const [, encoded = ''] = /^Basic (\S+)$/i.exec(req.header('authorization') ?? '') ?? [];
+  const [, user, password] = /^([^:]*):(.+)$/s.exec(Buffer.from(encoded, 'base64').toString('utf8')) ?? [];
+  return user === undefined || password === undefined ? undefined : { user, password };
+}
+
+export class Visitors {
+  /** The CSRF token. Only a visitor can read it. */
+  readonly token: string;
+  readonly #sessions: SqlSessionFactory;
+  readonly #accounts: LastKnown<void>;
+  /** The page sends its password with every request, and verifying one is deliberately slow. The key is a hash. */
+  readonly #admissions = new LruCache<string, Admission>(MAX_CACHED_PASSWORDS);
+
+  constructor(sessions: SqlSessionFactory, { timers, random }: Pick<Env, 'timers' | 'random'>) {
+    this.token = Buffer.from(random.bytes(16)).toString('hex');
+    this.#sessions = sessions;
+    this.#accounts = new LastKnown<void>(timers, ACCOUNTS_WAIT_MS, undefined);
+  }
+
+  /** Throws HTTPException 401 or 403, and 503 for a POST while the accounts cannot be read. */
+  async admit(context: Context): Promise<Visitor> {
+    if (this.#sessions.requiresSecureTransport) {
+      const message = 'The dashboard is not encrypted, so it is off while require_secure_transport is ON.';
+      throw new HTTPException(403, { message });
+    }
+    await this.#refreshAccounts(context);
+    const host = addressOf(context);
+    if (isDirect(context) && this.#isRootOpen(host)) return { user: ROOT, host, isLoggedIn: false };
+    const given = basicCredentials(context);
+    const isAdmitted = given !== undefined && (await this.#hasPassword(context, given));
+    if (isAdmitted && this.#sessions.loaded.holdsGlobally(given.user, host, 'PROCESS')) {
+      return { user: given.user, host, isLoggedIn: true };
+    }
+    const headers = { 'WWW-Authenticate': 'Basic realm="Shoal", charset="UTF-8"' };
+    throw new HTTPException(401, {
+      res: new Response('An account with the PROCESS privilege is needed.', { headers }),
+    });
+  }
+
+  async #refreshAccounts({ req }: Context): Promise<void> {
+    const refresh = (): Promise<void> => this.#sessions.refreshAccounts();
+    if (req.method !== 'POST') return (await this.#accounts.refresh(refresh)).value;
+    await refresh().catch((error: unknown) => {
+      throw error instanceof SqlError ? new HTTPException(503, { message: error.message }) : error;
+    });
+  }
+
+  /** Throws HTTPException 403 unless the request comes from the dashboard's own page. */
+  checkOrigin(context: Context, token: unknown): void {
+    const [given, wanted] = [Buffer.from(typeof token === 'string' ? token : ''), Buffer.from(this.token)];
+    if (given.length === wanted.length && timingSafeEqual(given, wanted) && !isCrossSite(context)) return;
+    throw new HTTPException(403, { message: 'The request was refused because it did not come from the dashboard.' });
+  }
+
+  /** Verifies a password for a request that `admit` has passed, and reports a failure to the logs. Throws SqlError or HTTPException 403. */
+  async logIn(context: Context, { user, password }: Credentials): Promise<Admission> {
+    // Accounts without a password are only for local clients, and a local proxy may forward remote ones.
+    if (password === '' && !isDirect(context)) {
+      throw new HTTPException(403, {
+        message: 'An account without a password can log in only from the server’s machine.',
+      });
+    }
+    const host = addressOf(context);
+    try {
+      return await checkPlainPassword(this.#sessions.loaded, { user, password, host });
+    } catch (error) {
+      const login = { user, host, connectionId: 0, database: undefined, tls: false, attributes: CLIENT_ATTRIBUTES };
+      if (error instanceof SqlError) this.#sessions.refused(login, error);
+      throw error;
+    }
+  }
+
+  /** Whether root could log in without a password from this address. No failed login is counted if not. */
+  #isRootOpen(host: string): boolean {
+    const root = this.#sessions.loaded.findAccount(ROOT, host);
+    if (root?.authenticationString.length !== 0 || root.locked || root.requireTls || root.isExpired === true)
+      return false;
+    return this.#sessions.loaded.holdsGlobally(ROOT, host, 'PROCESS');
+  }
+
+  async #hasPassword(context: Context, given: Credentials): Promise<boolean> {
+    const key = createHash('sha256')
+      .update(JSON.stringify([this.token, addressOf(context), given]))
+      .digest('hex');
+    const known = this.#admissions.get(key);
+    if (known !== undefined && (await isStillAdmitted(this.#sessions.loaded, known))) return true;
+    this.#admissions.delete(key);
+    try {
+      this.#admissions.set(key, await this.logIn(context, given));
+      return true;
+    } catch (error) {
+      if (error instanceof SqlError) return false;
+      throw error;
+    }
+  }
+}

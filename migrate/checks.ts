@@ -1,0 +1,185 @@
+/** The checks before anything is copied. They collect all problems, so that the user can solve them at once. */
+
+import { counted } from '../base/index.ts';
+import { isSystemDatabase, selectsDatabase, selectsObject } from '../sql/index.ts';
+import { readAccounts } from './accounts.ts';
+import type { Connection } from './connection.ts';
+import { MigrationError } from './errors.ts';
+import type { Migration } from './migration.ts';
+import { listDatabases, listObjects, type Problem, problemWith, readSchema, type Schema } from './schema.ts';
+import { plainName } from './sql-text.ts';
+import { createState, dropState } from './state.ts';
+import { createPrograms, createTables, dropDatabases, dropPrograms } from './target-schema.ts';
+import { compareSystemZones, zonedColumns } from './time-zones.ts';
+
+/** Without these privileges, the source would hide some objects without an error. */
+const TO_SEE_ALL = ['SELECT', 'SHOW VIEW', 'TRIGGER', 'EVENT'];
+const SOURCE_PRIVILEGES = [...TO_SEE_ALL, 'RELOAD', 'LOCK TABLES', 'REPLICATION SLAVE', 'REPLICATION CLIENT'];
+const MARIADB_NAMES: Readonly<Record<string, string>> = { 'BINLOG MONITOR': 'REPLICATION CLIENT' };
+/** Settings that change what the statements of an application do. */
+const COMPARED_SETTINGS = ['sql_mode', 'time_zone', 'transaction_isolation', 'lower_case_table_names'];
+/** A source that keeps its binlog for less time may purge the snapshot's position during a long copy. */
+const MIN_RETENTION_SECONDS = 24 * 3600;
+
+export function failIfAny(problems: readonly Problem[], outcome: string): void {
+  if (problems.length === 0) return;
+  const names = new Set(problems.flatMap(({ excludable }) => excludable ?? []));
+  const lines = [
+    `found ${counted(problems.length, 'problem')}; ${outcome}`,
+    ...problems.map(({ text }) => `  - ${text}`),
+  ];
+  if (names.size > 0) lines.push(`Change these on the source, or leave them out with --exclude '${[...names].join()}'`);
+  throw new MigrationError(lines.join('\n'));
+}
+
+async function missingPrivileges(server: Connection, required: readonly string[]): Promise<readonly string[]> {
+  const grants = await server.rows('SHOW GRANTS');
+  const held = grants.flatMap(([grant = '']) => /^GRANT (.*?) ON \*\.\* TO /.exec(grant)?.[1]?.split(/, ?/) ?? []);
+  const names = held.map((name) => MARIADB_NAMES[name] ?? name);
+  // A partial revoke hides a database in spite of a global privilege.
+  const revoked = grants.flatMap(([grant = '']) => /^REVOKE (.*?) ON /.exec(grant)?.[1]?.split(/, ?/) ?? []);
+  return required.filter(
+    (name) => revoked.includes(name) || !(names.includes(name) || names.includes('ALL PRIVILEGES')),
+  );
+}
+
+async function checkBinlog({ source, progress }: Migration): Promise<readonly Problem[]> {
+  const names = ['log_bin', 'binlog_format', 'log_slave_updates', 'log_replica_updates', 'binlog_expire_logs_seconds'];
+  const settings = await source.variables(...names);
+  if (settings['log_bin'] !== 'ON') return [{ text: 'the source has no binlog; restart it with --log-bin' }];
+  const problems: Problem[] = [];
+  if (settings['binlog_format'] !== 'ROW') {
+    const remedy = 'set it to ROW globally, and reconnect the clients';
+    problems.push({ text: `the source has binlog_format = ${settings['binlog_format']}; ${remedy}` });
+  }
+  if ((settings['log_replica_updates'] ?? settings['log_slave_updates']) === 'OFF') {
+    progress.warn(
+      'the source has log_replica_updates = OFF; if it is a replica, its binlog lacks the replicated changes',
+    );
+  }
+  const retention = Number(settings['binlog_expire_logs_seconds'] ?? 0);
+  if (retention > 0 && retention < MIN_RETENTION_SECONDS) {
+    progress.warn(
+      `the source keeps its binlog for ${retention} s; raise binlog_expire_logs_seconds if the copy takes longer`,
+    );
+  }
+  return problems;
+}
+
+async function checkTarget({ source, target, progress, state }: Migration): Promise<readonly Problem[]> {
+  const problems: Problem[] = [];
+  const [theirs, ours] = [await source.variables(...COMPARED_SETTINGS), await target.variables(...COMPARED_SETTINGS)];
+  for (const [name, value] of Object.entries(theirs)) {
+    if (value !== ours[name]) progress.warn(`${name} is '${value}' on the source and '${ours[name]}' on the target`);
+  }
+  if ((await target.variables('log_bin'))['log_bin'] !== 'ON') {
+    problems.push({ text: 'the target has no binlog, which replication and the way back need; start it with one' });
+  }
+  const missing = await missingPrivileges(target, ['CREATE', 'DROP', 'INSERT', 'CREATE USER', 'SUPER']);
+  if (missing.length > 0) {
+    problems.push({ text: `the account on the target lacks ${missing.join(', ')}; use one with all privileges` });
+  }
+  return [...problems, ...(await occupiedDatabases(target, state))];
+}
+
+async function occupiedDatabases(target: Connection, state: Migration['state']): Promise<readonly Problem[]> {
+  const selected = state.ownDatabases.filter((name) => selectsDatabase(state.selection, name));
+  const objects = await listObjects(target, selected);
+  return selected.flatMap((database) => {
+    const first = objects.find((object) => object.database === database);
+    if (first === undefined) return [];
+    const remedy = `drop the database ${database} there, or choose other databases with --databases or --exclude`;
+    return [{ text: `the target is not empty: it has the ${first.kind.toLowerCase()} ${plainName(first)}; ${remedy}` }];
+  });
+}
+
+async function unknownDatabases({ source, state }: Migration): Promise<readonly Problem[]> {
+  const names = (await listDatabases(source)).map(({ name }) => name);
+  const unknown = state.selection.databases.filter((name) => !names.includes(name) || isSystemDatabase(name));
+  return unknown.map((name) => ({ text: `the source has no user database named ${name}` }));
+}
+
+/** Finds the foreign keys between a migrated table and one that stays on the source. */
+export async function checkForeignKeys({ source, target, progress, state }: Migration): Promise<readonly Problem[]> {
+  const rows =
+    await source.rows(`SELECT DISTINCT CONSTRAINT_SCHEMA, TABLE_NAME, UNIQUE_CONSTRAINT_SCHEMA, REFERENCED_TABLE_NAME
+    FROM information_schema.REFERENTIAL_CONSTRAINTS`);
+  const problems: Problem[] = [];
+  for (const [database = '', name = '', parentDatabase = '', parentName = ''] of rows) {
+    const child = { kind: 'TABLE', database, name } as const;
+    const parent = { database: parentDatabase, name: parentName };
+    const hasChild = selectsObject(state.selection, child);
+    if (hasChild === selectsObject(state.selection, parent)) continue;
+    const problem = problemWith(child, `its foreign key refers to ${plainName(parent)}, which is not migrated`);
+    if (!hasChild) {
+      progress.warn(
+        `table ${plainName(child)} is not migrated, so the target cannot enforce its foreign key to ${plainName(parent)}`,
+      );
+    } else if ((await listObjects(target, [parentDatabase])).some((object) => object.name === parentName)) {
+      progress.warn(`${problem.text}; replication stops if the target's own table lacks a parent row`);
+    } else problems.push(problem);
+  }
+  return problems;
+}
+
+function describe({ databases, tables, programs }: Schema, accounts: number): string {
+  const views = programs.filter(({ kind }) => kind === 'VIEW').length;
+  const parts = [counted(databases.length, 'database'), counted(tables.length, 'table'), counted(views, 'view')];
+  return `${parts.join(', ')}, ${counted(programs.length - views, 'stored program')} and ${counted(accounts, 'account')}`;
+}
+
+/** Leaves the target as it was before the trial. */
+export async function undoTrial(migration: Migration): Promise<void> {
+  await dropPrograms(migration);
+  await dropDatabases(migration, migration.state.databases);
+  await dropState(migration.target);
+}
+
+/** Creates every object, without rows, on the target. The objects stay there. */
+async function trySchema(migration: Migration): Promise<readonly Problem[]> {
+  const { source, target, progress, state } = migration;
+  const taken = (await listObjects(target, state.ownDatabases)).map(({ database }) => database);
+  const schema = await readSchema(source, { ...state.selection, excluded: [...state.selection.excluded, ...taken] });
+  const accounts = await readAccounts(migration);
+  progress.line(`Checking ${describe(schema, accounts.length)}`);
+  for (const table of schema.tables.filter(({ isTransactional }) => !isTransactional)) {
+    progress.warn(`table ${plainName(table)} is not InnoDB, so its writers wait while it is copied or compared`);
+  }
+  for (const table of schema.tables) {
+    for (const { name } of zonedColumns(table)) {
+      progress.warn(
+        `table ${plainName(table)}: Shoal computes the virtual column ${name} in the writer's time zone, not the reader's`,
+      );
+    }
+  }
+  await createState(target, state);
+  const tables = await createTables(migration, schema);
+  return [...schema.unreadable, ...tables, ...(await createPrograms(migration, schema, accounts))];
+}
+
+/** Throws with a list of all problems. If there is none, the trial objects stay on the target. */
+export async function runChecks(migration: Migration): Promise<void> {
+  const { source, progress } = migration;
+  const problems = [...(await checkBinlog(migration)), ...(await unknownDatabases(migration))];
+  const missing = await missingPrivileges(source, SOURCE_PRIVILEGES);
+  if (missing.length > 0) {
+    const account = (await source.value('SELECT CURRENT_USER()'))?.replace(/^(.*)@(.*)$/, "'$1'@'$2'");
+    problems.push({
+      text: `the source's account lacks privileges; run GRANT ${missing.join(', ')} ON *.* TO ${account}`,
+    });
+  }
+  problems.push(...(await checkTarget(migration)), ...(await checkForeignKeys(migration)));
+  await compareSystemZones(migration);
+  const mayTry =
+    !missing.includes('SELECT') && (await missingPrivileges(migration.target, ['CREATE USER'])).length === 0;
+  if (mayTry) {
+    problems.push(
+      ...(await progress.during(
+        () => 'Creating the objects on the target',
+        () => trySchema(migration),
+      )),
+    );
+    if (problems.length > 0) await undoTrial(migration);
+  }
+  failIfAny(problems, 'nothing was copied');
+}

@@ -1,0 +1,138 @@
+/**
+ * Compares both servers by checksums while the source is being written. The channel is paused, the source opens a
+ * snapshot, the channel advances to exactly that position, and the target opens a snapshot too. Replication continues
+ * while the two snapshots are read.
+ */
+
+import { counted, defined } from '../base/index.ts';
+import { advanceTo, startChannel, stopChannel, waitForPosition } from './channel.ts';
+import { storedColumns } from './column-values.ts';
+import { compareAccounts } from './compare-accounts.ts';
+import { compareDefinitions } from './compare-definitions.ts';
+import type { Connection } from './connection.ts';
+import { MAX_PASSES, tooMuchDdl } from './copy.ts';
+import { ERRNO, MigrationError, unlessErrno } from './errors.ts';
+import type { Migration } from './migration.ts';
+import type { Table } from './schema.ts';
+import {
+  describePosition,
+  openSnapshot,
+  readPosition,
+  readTables,
+  type Snapshot,
+  startSnapshotTransaction,
+} from './snapshot.ts';
+import { plainName } from './sql-text.ts';
+import { checksum } from './table-copy.ts';
+
+const MAX_LISTED = 50;
+/** The errors of a target that has applied DDL since its snapshot. */
+const CHANGED = [ERRNO.definitionChanged, ERRNO.noSuchTable, ERRNO.unknownColumn];
+
+interface Comparison {
+  /** The tables that have been compared, with the source's row count. */
+  readonly compared: Map<string, number>;
+  readonly changed: Set<string>;
+  readonly differences: string[];
+}
+
+/** A new copy would not remove such a difference. */
+async function differsOnlyInVirtualColumns(source: Connection, target: Connection, table: Table): Promise<boolean> {
+  const stored = { ...table, columns: storedColumns(table) };
+  if (stored.columns.length === 0 || stored.columns.length === table.columns.length) return false;
+  const [theirs, ours] = await Promise.all([
+    checksum(source, stored),
+    unlessErrno(checksum(target, stored), ...CHANGED),
+  ]);
+  return theirs.rows === ours?.rows && theirs.sum === ours.sum;
+}
+
+/** Records nothing if DDL on the target has prevented the comparison. */
+async function compareTable(
+  source: Connection,
+  target: Connection,
+  table: Table,
+  comparison: Comparison,
+): Promise<void> {
+  const [theirs, ours] = await Promise.all([checksum(source, table), unlessErrno(checksum(target, table), ...CHANGED)]);
+  if (ours === undefined) return;
+  comparison.compared.set(plainName(table), theirs.rows);
+  if (theirs.rows === ours.rows && theirs.sum === ours.sum) return;
+  if (await differsOnlyInVirtualColumns(source, target, table)) {
+    const remedy = `make them STORED on the source, or add --exclude '${plainName(table)}'`;
+    comparison.differences.push(
+      `table ${plainName(table)}: the target computes other values for its virtual columns; ${remedy}`,
+    );
+  } else {
+    const counts = `${counted(theirs.rows, 'row')} on the source and ${ours.rows.toLocaleString('en-US')} on the target`;
+    comparison.differences.push(`table ${plainName(table)} has different checksums, with ${counts}`);
+  }
+}
+
+/** Opens snapshots of both servers at the same position, and compares their definitions and accounts. */
+async function openSnapshots(
+  migration: Migration,
+  comparison: Comparison,
+): Promise<{ snapshot: Snapshot; readers: readonly Connection[] }> {
+  const { servers, source, target, threads } = migration;
+  const readers = await Promise.all(Array.from({ length: threads }, () => servers.openReader()));
+  await waitForPosition(migration, await readPosition(source));
+  await stopChannel(target);
+  try {
+    const wants = (table: Table): boolean => !comparison.compared.has(plainName(table));
+    const snapshot = await openSnapshot(migration, {
+      wants,
+      pins: () => comparison.changed.size > 0,
+    });
+    await advanceTo(migration, snapshot.position);
+    await Promise.all(readers.map(startSnapshotTransaction));
+    comparison.differences.push(
+      ...(await compareDefinitions(migration, snapshot.schema)),
+      ...(await compareAccounts(migration, snapshot.accounts, snapshot.schema)),
+    );
+    return { snapshot, readers };
+  } finally {
+    await stopChannel(target);
+    await startChannel(target);
+  }
+}
+
+/** Compares the tables that have not been compared yet. Returns whether none is left. */
+async function comparePass(migration: Migration, comparison: Comparison): Promise<boolean> {
+  const { servers, progress } = migration;
+  const { compared, changed, differences } = comparison;
+  const { snapshot, readers } = await openSnapshots(migration, comparison);
+  if (differences.length > 0) return true;
+  const { tables } = snapshot;
+  progress.line(`Comparing ${counted(tables.length, 'table')} at ${describePosition(snapshot.position)}`);
+  const total = compared.size + tables.length;
+  const compare = (worker: number, table: Table): Promise<void> =>
+    compareTable(
+      defined(snapshot.readers[worker], 'a reader'),
+      defined(readers[worker], 'a reader'),
+      table,
+      comparison,
+    );
+  const status = (): string => `Comparing: ${compared.size} of ${counted(total, 'table')}`;
+  await progress.during(status, () => readTables(migration, snapshot, compare));
+  for (const name of tables.map(plainName)) if (!compared.has(name)) changed.add(name);
+  servers.close(readers);
+  return compared.size === total || differences.length > 0;
+}
+
+/** Throws if the servers differ. The channel must be running, and is running afterwards. */
+export async function compareServers(migration: Migration): Promise<void> {
+  const comparison: Comparison = { compared: new Map(), changed: new Set(), differences: [] };
+  const { compared, changed, differences } = comparison;
+  for (let pass = 1; !(await comparePass(migration, comparison)); pass++) {
+    if (pass === MAX_PASSES) throw tooMuchDdl([...changed].filter((name) => !compared.has(name)));
+  }
+  if (differences.length > 0) {
+    const lines = differences.slice(0, MAX_LISTED).map((text) => `  - ${text}`);
+    const remedy = 'Make sure that nothing else writes to the target, then repair it with shoal migrate --resync';
+    throw new MigrationError([`found ${counted(differences.length, 'difference')}`, ...lines, remedy].join('\n'));
+  }
+  const rows = [...compared.values()].reduce((sum, count) => sum + count, 0);
+  migration.progress.line(`Definitions ${migration.state.selection.hasAccounts ? 'and accounts ' : ''}are equal`);
+  migration.progress.line(`Checksums are equal: ${counted(rows, 'row')} in ${counted(compared.size, 'table')}`);
+}

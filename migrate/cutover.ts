@@ -1,0 +1,85 @@
+/** Ends a migration: the target takes over, and the user gets the statements that make the source follow it. */
+
+import { counted, pause } from '../base/index.ts';
+import { quoteString } from '../parser/index.ts';
+import { selectsObject } from '../sql/index.ts';
+import { removeChannel, restartChannel, waitForPosition } from './channel.ts';
+import { compareServers } from './compare.ts';
+import { MigrationError } from './errors.ts';
+import { type Migration, updateState } from './migration.ts';
+import type { Login } from './options.ts';
+import { readSchema } from './schema.ts';
+import { isPartial } from './selection.ts';
+import { describePosition, type Position, readPosition } from './snapshot.ts';
+import { quoteQualified } from './sql-text.ts';
+import { dropState } from './state.ts';
+import { raiseCounters } from './target-schema.ts';
+import { prepareWayBack } from './way-back.ts';
+
+/** A source that is not read-only must write nothing for this long. */
+const QUIET_MS = 3000;
+
+/** Throws if the source has committed anything since `before`. */
+async function requireNoWrites(migration: Migration, before: Position): Promise<void> {
+  const now = await readPosition(migration.source);
+  if (now.gtids === undefined ? describePosition(now) === describePosition(before) : now.gtids === before.gtids) return;
+  const variable = migration.isMariaDb ? 'read_only' : 'super_read_only';
+  const lines = [
+    `the source is still being written: its binlog has moved from ${describePosition(before)} to ${describePosition(now)}`,
+    `Replication continues. Stop the applications, run SET GLOBAL ${variable} = ON on the source, and try again.`,
+  ];
+  if (isPartial(migration.state.selection))
+    lines.push('If only other databases are written, add --allow-source-writes.');
+  throw new MigrationError(lines.join('\n'));
+}
+
+async function finishReplication(migration: Migration, allowsWrites: boolean): Promise<void> {
+  const { env, source, progress } = migration;
+  await restartChannel(migration);
+  const position = await readPosition(source);
+  if (!allowsWrites && (await source.variables('super_read_only'))['super_read_only'] !== 'ON') {
+    await pause(env.timers, QUIET_MS);
+    await requireNoWrites(migration, position);
+    progress.warn('the source still accepts writes; whatever it commits after the cutover will not reach Shoal');
+  }
+  await compareServers(migration);
+  await waitForPosition(migration, await readPosition(source));
+  if (!allowsWrites) await requireNoWrites(migration, position);
+  await updateState(migration, { phase: 'stopped' });
+}
+
+/** Returns the start of an ALTER EVENT for each migrated event that is enabled on the source. */
+async function alterEnabledEvents({ source, state }: Migration): Promise<readonly string[]> {
+  const rows = await source.rows(
+    "SELECT EVENT_SCHEMA, EVENT_NAME, DEFINER FROM information_schema.EVENTS WHERE STATUS = 'ENABLED'",
+  );
+  const events = rows.map(([database = '', name = '', definer = '']) => ({ database, name, definer }));
+  const migrated = events.filter((event) => selectsObject(state.selection, event));
+  return migrated.map((event) => {
+    const at = event.definer.lastIndexOf('@');
+    // Without the clause, the current account would become the definer.
+    const definer = `${quoteString(event.definer.slice(0, at))}@${quoteString(event.definer.slice(at + 1))}`;
+    return `ALTER DEFINER = ${definer} EVENT ${quoteQualified(event)}`;
+  });
+}
+
+export async function cutOver(migration: Migration, targetLogin: Login, allowsWrites: boolean): Promise<void> {
+  const { source, target, progress, state } = migration;
+  if (state.phase === 'checking' || state.phase === 'copying') {
+    throw new MigrationError('the copy is not complete; run shoal migrate without --cutover first');
+  }
+  if (state.phase === 'replicating') await finishReplication(migration, allowsWrites);
+  await removeChannel(target);
+  await raiseCounters(target, (await readSchema(source, state.selection)).tables);
+  const events = await alterEnabledEvents(migration);
+  const statements = await prepareWayBack(migration, targetLogin, events);
+  for (const alter of events) await target.run(`${alter} ENABLE`);
+  progress.line(
+    `Stopped replication and enabled ${counted(events.length, 'event')}. Applications can now write to Shoal.`,
+  );
+  progress.line(
+    "For a way back, run these statements on the source. Fill in Shoal's password, and its address as the source sees it.",
+  );
+  progress.line(`\n${statements.join('\n')}\n`);
+  await dropState(target);
+}

@@ -1,0 +1,198 @@
+/**
+ * Makes the rows of a target table equal to those of the source's snapshot.
+ *
+ * An empty table is filled by one LOAD DATA, which takes the target's bulk path and is atomic. A table that has rows from
+ * an earlier snapshot is repaired: both servers group their rows into buckets by row hash, and the buckets whose
+ * checksums differ are replaced. This needs no primary key, and no record of how far the earlier attempt came.
+ */
+
+import { Readable } from 'node:stream';
+import { quoteIdentifier, quoteString } from '../parser/index.ts';
+import {
+  kindOf,
+  literalOf,
+  loadClauses,
+  readExpression,
+  readWithOffset,
+  rowHash,
+  storedColumns,
+} from './column-values.ts';
+import type { Connection, RawRow, Warning } from './connection.ts';
+import { MigrationError, ServerError } from './errors.ts';
+import { encodeRows } from './load-file.ts';
+import type { Column, Table } from './schema.ts';
+import { plainName, quoteQualified } from './sql-text.ts';
+import { mayDependOnZone } from './time-zones.ts';
+import { isTypedJson, stringPaths, typedJsonExpression } from './typed-json.ts';
+
+const PACKET_BYTES = 256 * 1024;
+/** The size of one transaction where the bulk path is not available. */
+const TRANSACTION_BYTES = 4 * 1024 * 1024;
+const DELETED_ROWS_PER_TRANSACTION = 50_000;
+const ROWS_PER_BUCKET = 8;
+const MIN_BUCKETS = 64;
+const MAX_BUCKETS = 1 << 17;
+/** If a larger share of the buckets differs, the bulk path is faster than a repair. */
+const MAX_REPAIRED_SHARE = 0.25;
+
+export interface TableCopy {
+  readonly source: Connection;
+  readonly target: Connection;
+  readonly table: Table;
+  /** The source's global `time_zone`, in which virtual columns and index expressions are computed. */
+  readonly defaultZone: string;
+  /** Reports rows that were sent, or found to be equal. */
+  advance(rows: number): void;
+  warn(text: string): void;
+}
+
+/** Returns the number of rows and the sum of their hashes. */
+export async function checksum(server: Connection, table: Table): Promise<{ rows: number; sum: string }> {
+  const [[rows, sum] = []] = await server.rows(`SELECT COUNT(*), SUM(${rowHash(table)}) FROM ${quoteQualified(table)}`);
+  return { rows: Number(rows), sum: sum ?? '0' };
+}
+
+/** Streams the rows that meet a condition into the table. Returns the target's first warning. */
+async function loadRows(copy: TableCopy, condition: string, isBulk: boolean): Promise<Warning | undefined> {
+  const { source, target, table } = copy;
+  const columns = storedColumns(table);
+  const name = quoteQualified(table);
+  // A table that has only virtual columns still has rows.
+  const values = columns.map(mayDependOnZone(table) ? readWithOffset : readExpression).join(', ') || '0';
+  const clauses = columns.length === 0 ? '(@unused)' : loadClauses(columns);
+  const batches = source.batches(`SELECT ${values} FROM ${name} WHERE ${condition}`);
+  let next = await batches.next();
+  async function* file(): AsyncGenerator<Buffer> {
+    for (let sent = 0; !next.done && (isBulk || sent < TRANSACTION_BYTES); next = await batches.next()) {
+      const bytes = encodeRows(next.value);
+      for (let at = 0; at < bytes.length; at += PACKET_BYTES) yield bytes.subarray(at, at + PACKET_BYTES);
+      sent += bytes.length;
+      copy.advance(next.value.length);
+    }
+  }
+  let warning: Warning | undefined;
+  while (!next.done) {
+    const stream = Readable.from(file(), { highWaterMark: 2 });
+    // If the source fails, the caller closes the target's connection without waiting for the rest of the load.
+    const sourceFailure = new Promise<never>((_, reject) => stream.once('error', reject));
+    const load = target.run(`LOAD DATA LOCAL INFILE 'rows' INTO TABLE ${name} ${clauses}`, stream);
+    const { warnings } = await Promise.race([load, sourceFailure]);
+    warning ??= warnings[0];
+  }
+  return warning;
+}
+
+/** `row` has the values of the columns, followed by the string paths of each JSON column. */
+function typedRow(copy: TableCopy, columns: readonly Column[], row: RawRow): string {
+  let paths = columns.length;
+  const values = columns.map((column, i) => {
+    const value = row[i] ?? null;
+    const strings = kindOf(column) === 'json' ? row[paths++]?.toString() : undefined;
+    if (kindOf(column) !== 'json' || value === null) return literalOf(column, value);
+    const { sql, isExact } = typedJsonExpression(value.toString(), strings);
+    if (!isExact)
+      copy.warn(`BLOB and BIT values inside the JSON column ${column.name} become strings with the same text`);
+    return sql;
+  });
+  return `(${values.join(', ')})`;
+}
+
+async function insertTypedRows(
+  copy: TableCopy,
+  json: readonly string[],
+  condition: string,
+): Promise<Warning | undefined> {
+  const columns = storedColumns(copy.table);
+  const name = quoteQualified(copy.table);
+  const values = [...columns.map(readWithOffset), ...json.map(stringPaths)].join(', ');
+  const insert = `INSERT INTO ${name} (${columns.map((column) => quoteIdentifier(column.name)).join(', ')}) VALUES `;
+  let warning: Warning | undefined;
+  for await (const rows of copy.source.batches(`SELECT ${values} FROM ${name} WHERE ${condition}`)) {
+    const { warnings } = await copy.target.run(insert + rows.map((row) => typedRow(copy, columns, row)).join(', '));
+    warning ??= warnings[0];
+    copy.advance(rows.length);
+  }
+  return warning;
+}
+
+async function copyRows(copy: TableCopy, condition: string, isBulk: boolean): Promise<void> {
+  const { source, target, table } = copy;
+  const json = storedColumns(table).flatMap((column) =>
+    kindOf(column) === 'json' ? quoteIdentifier(column.name) : [],
+  );
+  const isTyped = `(${json.map(isTypedJson).join(' OR ')})`;
+  const isZoned = mayDependOnZone(table);
+  if (isZoned) await target.run(`SET time_zone = ${quoteString(copy.defaultZone)}`);
+  const warnings =
+    json.length === 0
+      ? [await loadRows(copy, condition, isBulk)]
+      : [
+          await loadRows(copy, `${condition} AND NOT ${isTyped}`, isBulk),
+          await insertTypedRows(copy, json, `${condition} AND ${isTyped}`),
+        ];
+  if (isZoned) await target.run("SET time_zone = '+00:00'");
+  const warning = warnings.find((each) => each !== undefined);
+  if (warning === undefined) return;
+  // LOAD DATA LOCAL turns errors into warnings. Some are harmless, such as the one for the error value of an ENUM.
+  const [expected, found] = await Promise.all([checksum(source, table), checksum(target, table)]);
+  if (expected.rows === found.rows && expected.sum === found.sum) return;
+  throw new MigrationError(
+    `table ${plainName(table)}: the target changed or refused rows: ${warning.message} (warning ${warning.errno}); ` +
+      `correct them on the source, or leave the table out with --exclude '${plainName(table)}'`,
+  );
+}
+
+/** Returns the row count and the sum of the hashes of each bucket, one after the other. */
+async function bucketChecksums(server: Connection, table: Table, buckets: number): Promise<BigUint64Array> {
+  const sums = new BigUint64Array(2 * buckets);
+  const hash = rowHash(table);
+  const query = `SELECT ${hash} % ${buckets} AS shoal_bucket, COUNT(*), SUM(${hash}) FROM ${quoteQualified(table)} GROUP BY 1`;
+  for await (const rows of server.batches(query)) {
+    for (const [bucket, count, sum] of rows) sums.set([BigInt(`${count}`), BigInt(`${sum}`)], 2 * Number(`${bucket}`));
+  }
+  return sums;
+}
+
+/** Returns false, without changing anything, if too many rows differ. */
+async function repair(copy: TableCopy): Promise<boolean> {
+  const { source, target, table } = copy;
+  const name = quoteQualified(table);
+  const rows = Number(await target.value(`SELECT COUNT(*) FROM ${name}`));
+  const buckets = Math.min(Math.max(Math.ceil(rows / ROWS_PER_BUCKET), MIN_BUCKETS), MAX_BUCKETS);
+  const [expected, found] = await Promise.all([
+    bucketChecksums(source, table, buckets),
+    bucketChecksums(target, table, buckets),
+  ]);
+  const different: number[] = [];
+  let equalRows = 0;
+  for (let bucket = 0, at = 0; bucket < buckets; bucket++, at += 2) {
+    if (expected[at] === found[at] && expected[at + 1] === found[at + 1]) equalRows += Number(found[at]);
+    else different.push(bucket);
+  }
+  if (different.length > buckets * MAX_REPAIRED_SHARE) return false;
+  copy.advance(equalRows);
+  if (different.length === 0) return true;
+  const condition = `${rowHash(table)} % ${buckets} IN (${different.join()})`;
+  // All outdated rows are deleted first, because they may hold the unique keys of the new ones.
+  const deletion = `DELETE FROM ${name} WHERE ${condition} LIMIT ${DELETED_ROWS_PER_TRANSACTION}`;
+  while ((await target.run(deletion)).affectedRows === DELETED_ROWS_PER_TRANSACTION);
+  await copyRows(copy, condition, false);
+  return true;
+}
+
+/** Returns whether the table's earlier rows were kept. */
+export async function copyTable(copy: TableCopy): Promise<boolean> {
+  const { target, table } = copy;
+  const name = quoteQualified(table);
+  try {
+    if ((await target.value(`SELECT 1 FROM ${name} LIMIT 1`)) !== undefined) {
+      if (await repair(copy)) return true;
+      await target.run(`TRUNCATE TABLE ${name}`);
+    }
+    await copyRows(copy, 'TRUE', !table.isPartitioned);
+    return false;
+  } catch (error) {
+    if (!(error instanceof ServerError)) throw error;
+    throw new MigrationError(`table ${plainName(table)}: ${error.message}; run the command again to resume`);
+  }
+}
