@@ -3,11 +3,12 @@
  * the library for Node, with `base/env/browser/` in place of Node's environment. Only packing, the browser's tests and
  * its benchmark need it, so `npm run build` does not make it.
  */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { createRequire, isBuiltin } from 'node:module';
 import { join } from 'node:path';
 import { build } from 'rolldown';
-import { buildIdentity, licencesOf } from './bundle.mjs';
+import { buildIdentity } from './bundle.mjs';
+import { writeCredits } from './credits.mjs';
 
 const root = join(import.meta.dirname, '..');
 const program = join(root, 'dist', 'program');
@@ -88,7 +89,7 @@ export async function bundleForBrowsers(directory = program) {
     logLevel: 'warn',
     output: { file: join(directory, 'browser.mjs'), format: 'esm', codeSplitting: false, minify: true },
   });
-  writeFileSync(join(directory, 'LICENCES-browser.txt'), licencesOf(output[0].moduleIds));
+  writeCredits(directory, output[0].moduleIds, '-browser');
 }
 
 if (process.argv[1] === import.meta.filename) await bundleForBrowsers(process.argv[2]);

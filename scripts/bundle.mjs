@@ -12,6 +12,7 @@ import { isBuiltin } from 'node:module';
 import { join } from 'node:path';
 import { build } from 'rolldown';
 import { bundleDashboard } from './bundle-dashboard.mjs';
+import { writeCredits } from './credits.mjs';
 
 const root = join(import.meta.dirname, '..');
 const target = join(root, 'dist', 'program');
@@ -80,26 +81,6 @@ export function buildIdentity() {
   return { digest, plugin };
 }
 
-/** Returns the folder of the npm package that contains a module, or undefined for Shoal's own modules. */
-function packageOf(module) {
-  const [before, scope, name] = module.split(/(?<=.*\/node_modules)\/([^/]+)\/([^/]+)/);
-  if (scope === undefined || module.startsWith('\0')) return undefined;
-  return scope.startsWith('@') ? join(before, scope, name) : join(before, scope);
-}
-
-function licenceOf(folder) {
-  const { name, version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
-  const file = readdirSync(folder).find((entry) => /^licen[cs]e/i.test(entry));
-  const text = file === undefined ? license : readFileSync(join(folder, file), 'utf8').trim();
-  return `${name} ${version}\n\n${text}\n`;
-}
-
-export function licencesOf(modules) {
-  const folders = new Set(modules.map(packageOf).filter((folder) => folder !== undefined));
-  const intro = 'The following packages are bundled into the files in this directory, each under its own licence.\n';
-  return [intro, ...[...folders].sort().map(licenceOf)].join(`\n${'-'.repeat(80)}\n\n`);
-}
-
 export async function bundle() {
   const { digest, plugin: versionText } = buildIdentity();
   rmSync(target, { recursive: true, force: true });
@@ -134,5 +115,5 @@ export async function bundle() {
   write('package.json', `${JSON.stringify({ type: 'commonjs', browser, shoalBuild: digest })}\n`);
   write('index.mjs', `import shoal from './index.js';\n\nexport const { ${face.exports.join(', ')} } = shoal;\n`);
   const dashboardModules = await bundleDashboard(join(target, 'dashboard'));
-  write('LICENCES.txt', licencesOf([...output.flatMap(({ moduleIds = [] }) => moduleIds), ...dashboardModules]));
+  writeCredits(target, [...output.flatMap(({ moduleIds = [] }) => moduleIds), ...dashboardModules]);
 }

@@ -49,16 +49,19 @@ const environment: NodeJS.ProcessEnv = {
 let passed = 0;
 let failed = 0;
 
-async function check(what: string, action: () => Promise<void>): Promise<void> {
+/** Returns whether the check has passed. */
+async function check(what: string, action: () => Promise<void>): Promise<boolean> {
   const startedMs = performance.now();
   try {
     await action();
     passed++;
     console.log(`ok   ${what} (${((performance.now() - startedMs) / 1000).toFixed(1)} s)`);
+    return true;
   } catch (error) {
     failed++;
     const { stderr = '' } = error as { readonly stderr?: string };
     console.log(`FAIL ${what}\n${String(error)}\n${stderr}`);
+    return false;
   }
 }
 
@@ -170,6 +173,12 @@ async function holdsWhatRuns(directory: string): Promise<void> {
   if (strange.length > 0) throw new Error(`not needed to run: ${strange.slice(0, 5).join(', ')}`);
 }
 
+async function hasCredits(directory: string): Promise<void> {
+  const generated = ['LICENCES.txt', 'LICENCES-browser.txt', 'sbom.cdx.json', 'sbom-browser.cdx.json'];
+  for (const path of ['LICENSE', 'NOTICE', ...generated.map((name) => `dist/program/${name}`)])
+    await stat(join(directory, 'node_modules', 'shoal', path));
+}
+
 async function linksResolve(directory: string): Promise<void> {
   const root = join(directory, 'node_modules', 'shoal');
   const files = (await readdir(root, { recursive: true })).filter((name) => !name.startsWith('node_modules'));
@@ -239,12 +248,15 @@ async function fromFile(directory: string): Promise<void> {
   const clone = join(directory, 'clone');
   const installed = await project(join(directory, 'from-file'));
   let packed = '';
-  await check('npm pack in a fresh clone, and its file installed', async () => {
+  const isInstalled = await check('npm pack in a fresh clone, and its file installed', async () => {
     await run('git', ['clone', '--quiet', repository, clone]);
     const { stdout } = await run('npm', ['pack', '--silent'], { cwd: clone, env: environment });
     packed = join(clone, stdout.trim().split('\n').at(-1) ?? '');
     await run('npm', ['install', packed], { cwd: installed, env: environment });
   });
+  // Without the package, npx would look for its name in the registry.
+  if (!isInstalled) return;
+  await check('it has its licences, NOTICE and SBOMs', () => hasCredits(installed));
   await check('it holds what runs', () => holdsWhatRuns(installed));
   await check('the links of its manual resolve', () => linksResolve(installed));
   await check('it is small', () => isSmall(installed, packed));
@@ -259,9 +271,10 @@ async function fromFile(directory: string): Promise<void> {
 
 async function fromGit(directory: string): Promise<void> {
   const installed = await project(join(directory, 'from-git'));
-  await check('npm install from git', async () => {
+  const isInstalled = await check('npm install from git', async () => {
     await run('npm', ['install', `git+file://${repository}`], { cwd: installed, env: environment });
   });
+  if (!isInstalled) return;
   await check('npx shoal start, installed from git', () => servesWhileNpmRuns(installed, 'npx', NPX_START));
   await examplesRun(installed);
 }
