@@ -3,6 +3,7 @@
  * snapshot backup.
  */
 
+import { quoteString } from '../parser/index.ts';
 import { MAGIC, SourceDecoder } from '../binlog/index.ts';
 import { GtidSet, parseGtid } from '../engine/index.ts';
 import {
@@ -68,7 +69,7 @@ function isBefore({ timeMs, log }: Manifest, until: Moment | undefined): boolean
 export async function adoptGtids({ sessions }: SqlLayer, gtids: string): Promise<void> {
   const session = openInternalSession(sessions);
   try {
-    await resultOf(session, `SET GLOBAL gtid_purged = '+${gtids}'`);
+    await resultOf(session, `SET GLOBAL gtid_purged = ${quoteString(`+${gtids}`)}`);
   } finally {
     await session.close();
   }

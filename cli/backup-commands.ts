@@ -1,8 +1,9 @@
 /**
  * The `shoal backup`, `restore` and `verify` commands. The first two send SQL statements to a server, which does the
- * work. `verify` reads the backup directly.
+ * work. `verify` reads the backup directly. The server's sql_mode is unknown, so quotes in strings are doubled.
  */
 
+import { quoteIdentifier, quoteShownString } from '../parser/quoting.ts';
 import { resolve } from 'node:path';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { type LoginFlags, withLoginFlags } from './shell/login-flags.ts';
@@ -37,12 +38,8 @@ function positive(text: string): number {
   throw new InvalidArgumentError('Expected a positive integer.');
 }
 
-function quote(text: string): string {
-  return `'${text.replaceAll('\\', '\\\\').replaceAll("'", "''")}'`;
-}
-
 function keyOption({ keyFile }: KeyFlags): string {
-  return keyFile === undefined ? '' : ` ENCRYPTION_KEYFILE = ${quote(resolve(keyFile))}`;
+  return keyFile === undefined ? '' : ` ENCRYPTION_KEYFILE = ${quoteShownString(resolve(keyFile))}`;
 }
 
 function databaseOption(verb: string): Option {
@@ -62,13 +59,12 @@ function tableOption(verb: string): Option {
 
 /** Returns the part of the statement that names the objects. A table's name is divided at its first dot. */
 function objectsText({ database, table, as }: ObjectFlags): string {
-  const quoteName = (name: string): string => `\`${name.replaceAll('`', '``')}\``;
   const nameText = (name: string): string =>
     table === undefined
-      ? quoteName(name)
+      ? quoteIdentifier(name)
       : name
           .split(/\.(.+)/s, 2)
-          .map(quoteName)
+          .map(quoteIdentifier)
           .join('.');
   const names = (table ?? database)?.map(nameText).join(', ') ?? '*';
   return `${table === undefined ? 'DATABASE' : 'TABLE'} ${names}${as === undefined ? '' : ` AS ${nameText(as)}`}`;
@@ -96,7 +92,7 @@ export function addBackupCommands(program: Command, portOf: (text: string) => nu
     .action(async (target: string | undefined, flags: BackupFlags) => {
       if (target === undefined) return ask(flags, ['SHOW BACKUPS', 'SHOW BACKUP LOGS STATUS']);
       const { urlFor } = await import('./backup-targets.ts');
-      const url = quote(urlFor(flags, target));
+      const url = quoteShownString(urlFor(flags, target));
       const limit = flags.rateLimit === undefined ? '' : ` RATE_LIMIT = ${flags.rateLimit} MB/SECOND`;
       const last = flags.incremental === true ? " LAST_BACKUP = 'newest'" : '';
       const copy = `BACKUP ${objectsText(flags)} TO ${url}${limit}${last}${keyOption(flags)}`;
@@ -120,11 +116,11 @@ export function addBackupCommands(program: Command, portOf: (text: string) => nu
       const objects = server.table ?? server.database ?? [];
       if (server.as !== undefined && objects.length !== 1)
         command.error('error: --as needs exactly one --database or --table');
-      const backup = backupTime === undefined ? '' : ` BACKUP_TS = ${quote(backupTime)}`;
+      const backup = backupTime === undefined ? '' : ` BACKUP_TS = ${quoteShownString(backupTime)}`;
       const name = until !== undefined && GTID.test(until) ? 'RESTORED_GTID' : 'RESTORED_TS';
-      const option = until === undefined ? '' : ` ${name} = ${quote(until)}`;
+      const option = until === undefined ? '' : ` ${name} = ${quoteShownString(until)}`;
       const { urlFor } = await import('./backup-targets.ts');
-      const restore = `RESTORE ${objectsText(server)} FROM ${quote(urlFor(server, target))}${backup}${option}${keyOption(server)}`;
+      const restore = `RESTORE ${objectsText(server)} FROM ${quoteShownString(urlFor(server, target))}${backup}${option}${keyOption(server)}`;
       await ask(server, objects.length === 0 && until === undefined ? [restore] : [restore, 'SHOW WARNINGS']);
     });
 

@@ -1,8 +1,8 @@
 /** The table that an import creates or adds to, and the statements for it. */
 
+import { STREAM_END_MARKER, quoteIdentifier, quoteQualified, quoteString } from '../parser/index.ts';
 import { Readable } from 'node:stream';
 import type { Connection, ResultSetHeader } from 'mysql2/promise';
-import { quoteIdentifier, quoteString, STREAM_END_MARKER } from '../parser/index.ts';
 import type { NamedType, PlannedColumn, TableColumn } from './columns/plan.ts';
 import { CHUNK_BYTES } from './limits.ts';
 import { ImportError, type Settings } from './reading.ts';
@@ -171,7 +171,7 @@ export class Target {
     if (this.existing === undefined) options.push(`create_table = ${quoteString(this.#definitions(columns))}`);
     const clause = (word: string, items: readonly string[]): string =>
       items.length === 0 ? '' : `${word} ${items.join(', ')}`;
-    return `IMPORT INTO ${quoteIdentifier(this.database)}.${quoteIdentifier(this.table)} (${fields.join(', ')}) ${clause('SET', assignments)}
+    return `IMPORT INTO ${quoteQualified(this.database, this.table)} (${fields.join(', ')}) ${clause('SET', assignments)}
       FROM STREAM FORMAT '${format === 'text' ? 'csv' : 'parquet'}' ${clause('WITH', options)}`;
   }
 

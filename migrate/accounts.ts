@@ -1,7 +1,7 @@
 /** Copies accounts and roles with their password hashes, grants and default roles. */
 
+import { quoteAccount, quoteString } from '../parser/index.ts';
 import { SqlError } from '../engine/index.ts';
-import { quoteString } from '../parser/index.ts';
 import { isInternalAccount, parseSqlMode, selectedText, selectsAccount } from '../sql/index.ts';
 import type { Connection } from './connection.ts';
 import { ERRNO, hasErrno, ServerError, unlessErrno } from './errors.ts';
@@ -26,11 +26,9 @@ export interface Account {
   readonly defaultRoles: string | undefined;
 }
 
-function quoteAccount(name: string): string {
-  const at = name.lastIndexOf('@');
-  const [user, host] = [quoteString(name.slice(0, at)), name.slice(at + 1)];
+function sqlAccount(name: string): string {
   // MariaDB's roles have no host.
-  return host === '' ? user : `${user}@${quoteString(host)}`;
+  return name.endsWith('@') ? quoteString(name.slice(0, -1)) : quoteAccount(name, quoteString);
 }
 
 export async function listAccounts(server: Connection): Promise<readonly string[]> {
@@ -48,7 +46,7 @@ function portableGrant(text: string): string {
 }
 
 export async function readAccount(server: Connection, name: string, { isMariaDb = false } = {}): Promise<Account> {
-  const account = quoteAccount(name);
+  const account = sqlAccount(name);
   const grants = (await server.rows(`SHOW GRANTS FOR ${account}`)).map(([grant = '']) => grant);
   if (isMariaDb && name.endsWith('@')) {
     return { name, definition: Buffer.from(`CREATE ROLE ${account}`), grants, defaultRoles: undefined };
@@ -91,7 +89,7 @@ async function secondaryPasswords(source: Connection): Promise<readonly (readonl
 }
 
 export async function dropAccounts(migration: Migration): Promise<void> {
-  for (const name of migration.state.accounts) await migration.target.run(`DROP USER IF EXISTS ${quoteAccount(name)}`);
+  for (const name of migration.state.accounts) await migration.target.run(`DROP USER IF EXISTS ${sqlAccount(name)}`);
   await updateState(migration, { accounts: [] });
 }
 
@@ -103,7 +101,7 @@ export async function createAccounts(migration: Migration, accounts: readonly Ac
   for (const { name, definition } of accounts) {
     try {
       // Replication may have created the account since an earlier copy.
-      await target.run(`DROP USER IF EXISTS ${quoteAccount(name)}`);
+      await target.run(`DROP USER IF EXISTS ${sqlAccount(name)}`);
       for (const { message } of (await target.run(definition)).warnings) progress.warn(`account ${name}: ${message}`);
     } catch (error) {
       if (!(error instanceof ServerError)) throw error;
@@ -157,7 +155,7 @@ export async function grantPrivileges(migration: Migration, accounts: readonly A
   const { target, progress } = migration;
   const problems: Problem[] = [];
   for (const { name, grants, defaultRoles } of accounts) {
-    const roles = defaultRoles === undefined ? [] : [`ALTER USER ${quoteAccount(name)} DEFAULT ROLE ${defaultRoles}`];
+    const roles = defaultRoles === undefined ? [] : [`ALTER USER ${sqlAccount(name)} DEFAULT ROLE ${defaultRoles}`];
     for (const statement of [...grants, ...roles].flatMap((grant) => selectedGrant(migration, grant) ?? [])) {
       if ((await refusal(target, statement)) === undefined) continue;
       if (statement.startsWith('REVOKE')) {

@@ -1,5 +1,6 @@
 /** The checks before anything is copied. They collect all problems, so that the user can solve them at once. */
 
+import { quoteAccount, quoteString } from '../parser/index.ts';
 import { counted } from '../base/index.ts';
 import { isSystemDatabase, selectsDatabase, selectsObject } from '../sql/index.ts';
 import { readAccounts } from './accounts.ts';
@@ -163,7 +164,7 @@ export async function runChecks(migration: Migration): Promise<void> {
   const problems = [...(await checkBinlog(migration)), ...(await unknownDatabases(migration))];
   const missing = await missingPrivileges(source, SOURCE_PRIVILEGES);
   if (missing.length > 0) {
-    const account = (await source.value('SELECT CURRENT_USER()'))?.replace(/^(.*)@(.*)$/, "'$1'@'$2'");
+    const account = quoteAccount((await source.value('SELECT CURRENT_USER()')) ?? '', quoteString);
     problems.push({
       text: `the source's account lacks privileges; run GRANT ${missing.join(', ')} ON *.* TO ${account}`,
     });

@@ -1,6 +1,6 @@
 /** Compares the migrated accounts: their passwords, options, privileges and roles. No message shows a password hash. */
 
-import { quoteIdentifier } from '../parser/index.ts';
+import { quoteIdentifier, unquoteName } from '../parser/index.ts';
 import { selectsAccount, selectsPrivileges } from '../sql/index.ts';
 import { type Account, listAccounts, readAccount } from './accounts.ts';
 import type { Connection } from './connection.ts';
@@ -26,13 +26,9 @@ interface Grantable {
   hasRole(name: string): boolean;
 }
 
-function unquote(name: string): string {
-  return name.replace(/^`|`$/g, '').replaceAll('``', '`');
-}
-
 function rolesIn(list: string | undefined, { hasRole }: Grantable): readonly string[] {
   return [...(list ?? '').matchAll(ROLE)]
-    .map(([, user = '', host = '%']) => `${unquote(user)}@${unquote(host)}`)
+    .map(([, user = '', host = '%']) => `${unquoteName(user)}@${unquoteName(host)}`)
     .filter(hasRole);
 }
 
@@ -42,7 +38,7 @@ function rightsIn(grant: string, grantable: Grantable): readonly string[] {
   const [, list, level, database = '', name = ''] = PRIVILEGE_GRANT.exec(grant) ?? [];
   if (list === undefined)
     return rolesIn(ROLE_GRANT.exec(grant)?.[1], grantable).map((role) => `the role ${role}${admin}`);
-  if (!grantable.hasLevel(unquote(database), unquote(name))) return [];
+  if (!grantable.hasLevel(unquoteName(database), unquoteName(name))) return [];
   const rights = [...list.matchAll(PRIVILEGE)].flatMap(([, privilege = '', columns]) => {
     // MariaDB abbreviates global privileges too.
     if (privilege === 'ALL PRIVILEGES') return database === '*' ? [...grantable.privileges] : privilege;

@@ -18,7 +18,7 @@ import {
   showCreateTable,
   type Table,
 } from './schema.ts';
-import { plainName, quoteQualified, replaceInBytes } from './sql-text.ts';
+import { plainName, sqlName, replaceInBytes } from './sql-text.ts';
 import { createObject, dropObjects } from './target-schema.ts';
 
 type SchemaObject = Table | Program;
@@ -110,7 +110,7 @@ async function asTargetShows(migration: Migration, object: SchemaObject): Promis
   const exact = 'settings' in object ? object.definition : await exactDefinition(migration, object);
   if (object.kind === 'TRIGGER' || !Buffer.isBuffer(exact)) return object;
   const trial = { ...object, ...TRIAL };
-  const text = exact.toString('latin1').replace(OWN_NAME, `$1${quoteQualified(TRIAL)}`);
+  const text = exact.toString('latin1').replace(OWN_NAME, `$1${sqlName(TRIAL)}`);
   // A killed command may have left its trial object.
   await dropObjects(
     target,

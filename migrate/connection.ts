@@ -1,5 +1,6 @@
 /** A connection to the source or the target. Values arrive as the bytes that the server stores, without conversion. */
 
+import { quoteString } from '../parser/index.ts';
 import type { Readable } from 'node:stream';
 import type { Connection as CoreConnection, FieldPacket, ResultSetHeader } from 'mysql2';
 import type { Connection as Driver } from 'mysql2/promise';
@@ -105,7 +106,7 @@ export class Connection {
 
   /** Returns those of the global variables that the server has. */
   async variables(...names: readonly string[]): Promise<NamedRow> {
-    const rows = await this.rows(`SHOW GLOBAL VARIABLES WHERE Variable_name IN ('${names.join("', '")}')`);
+    const rows = await this.rows(`SHOW GLOBAL VARIABLES WHERE Variable_name IN (${names.map(quoteString).join(', ')})`);
     return Object.fromEntries(rows);
   }
 

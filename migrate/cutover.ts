@@ -1,7 +1,7 @@
 /** Ends a migration: the target takes over, and the user gets the statements that make the source follow it. */
 
+import { quoteAccount, quoteString } from '../parser/index.ts';
 import { counted, pause } from '../base/index.ts';
-import { quoteString } from '../parser/index.ts';
 import { selectsObject } from '../sql/index.ts';
 import { removeChannel, restartChannel, waitForPosition } from './channel.ts';
 import { compareServers } from './compare.ts';
@@ -11,7 +11,7 @@ import type { Login } from './options.ts';
 import { readSchema } from './schema.ts';
 import { isPartial } from './selection.ts';
 import { describePosition, type Position, readPosition } from './snapshot.ts';
-import { quoteQualified } from './sql-text.ts';
+import { sqlName } from './sql-text.ts';
 import { dropState } from './state.ts';
 import { raiseCounters } from './target-schema.ts';
 import { prepareWayBack } from './way-back.ts';
@@ -55,12 +55,8 @@ async function alterEnabledEvents({ source, state }: Migration): Promise<readonl
   );
   const events = rows.map(([database = '', name = '', definer = '']) => ({ database, name, definer }));
   const migrated = events.filter((event) => selectsObject(state.selection, event));
-  return migrated.map((event) => {
-    const at = event.definer.lastIndexOf('@');
-    // Without the clause, the current account would become the definer.
-    const definer = `${quoteString(event.definer.slice(0, at))}@${quoteString(event.definer.slice(at + 1))}`;
-    return `ALTER DEFINER = ${definer} EVENT ${quoteQualified(event)}`;
-  });
+  // Without the clause, the current account would become the definer.
+  return migrated.map((event) => `ALTER DEFINER = ${quoteAccount(event.definer, quoteString)} EVENT ${sqlName(event)}`);
 }
 
 export async function cutOver(migration: Migration, targetLogin: Login, allowsWrites: boolean): Promise<void> {

@@ -8,7 +8,7 @@ import type { Connection } from './connection.ts';
 import { ERRNO, unlessErrno } from './errors.ts';
 import type { Migration } from './migration.ts';
 import { type Column, type Problem, problemWith, type Table } from './schema.ts';
-import { quoteQualified } from './sql-text.ts';
+import { sqlName } from './sql-text.ts';
 
 const MEMBER = /'(?:[^'\\]|''|\\.)*'/g;
 /** These match a column's definition from its type on. The second group is the doubtful text. */
@@ -31,9 +31,9 @@ async function exactMembers(
   column: Column,
   shown: string,
 ): Promise<string | undefined> {
-  const copy = quoteQualified({ database: table.database, name: 'shoal_migration_probe' });
+  const copy = sqlName({ database: table.database, name: 'shoal_migration_probe' });
   const create = `CREATE TEMPORARY TABLE ${copy} (n INT PRIMARY KEY DEFAULT 0)
-    SELECT ${quoteIdentifier(column.name)} AS v FROM ${quoteQualified(table)} LIMIT 0`;
+    SELECT ${quoteIdentifier(column.name)} AS v FROM ${sqlName(table)} LIMIT 0`;
   if ((await unlessErrno(source.run(create), ERRNO.databaseDenied)) === undefined) return undefined;
   try {
     const values = [...shown.matchAll(MEMBER)].map(
@@ -50,14 +50,14 @@ async function exactMembers(
 /** Returns undefined for a NOT NULL column of an empty table. */
 function exactDefault(source: Connection, table: Table, { name }: Column): Promise<string | undefined> {
   return source.value(
-    `SELECT DEFAULT(t.${quoteIdentifier(name)}) + 0e0 FROM (SELECT 1) AS one LEFT JOIN ${quoteQualified(table)} AS t ON TRUE LIMIT 1`,
+    `SELECT DEFAULT(t.${quoteIdentifier(name)}) + 0e0 FROM (SELECT 1) AS one LEFT JOIN ${sqlName(table)} AS t ON TRUE LIMIT 1`,
   );
 }
 
 async function usesLostMembers(source: Connection, table: Table, { name }: Column): Promise<boolean> {
   const column = quoteIdentifier(name);
   const hasSurrogates = `LENGTH(CONVERT(${column} USING utf16)) > 2 * CHAR_LENGTH(${column})`;
-  return (await source.value(`SELECT 1 FROM ${quoteQualified(table)} WHERE ${hasSurrogates} LIMIT 1`)) !== undefined;
+  return (await source.value(`SELECT 1 FROM ${sqlName(table)} WHERE ${hasSurrogates} LIMIT 1`)) !== undefined;
 }
 
 async function restoreColumns({ source, progress }: Migration, table: Table): Promise<Buffer | Problem> {

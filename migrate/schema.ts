@@ -4,7 +4,7 @@ import { quoteString } from '../parser/index.ts';
 import { type Selection, selectsDatabase, selectsObject } from '../sql/index.ts';
 import type { Connection, RawRow } from './connection.ts';
 import { ERRNO, hasErrno, ServerError, unlessErrno } from './errors.ts';
-import { plainName, type QualifiedName, quoteQualified, replaceInBytes } from './sql-text.ts';
+import { plainName, type QualifiedName, sqlName, replaceInBytes } from './sql-text.ts';
 
 export type ObjectKind = 'TABLE' | 'FUNCTION' | 'PROCEDURE' | 'VIEW' | 'TRIGGER' | 'EVENT';
 
@@ -110,7 +110,7 @@ export async function showCreateTable(
   server: Connection,
   table: QualifiedName,
 ): Promise<Pick<Table, 'definition' | 'nextId'>> {
-  const [row] = await server.rawRows(`SHOW CREATE TABLE ${quoteQualified(table)}`);
+  const [row] = await server.rawRows(`SHOW CREATE TABLE ${sqlName(table)}`);
   const text = row?.[1] ?? Buffer.alloc(0);
   const counter = COUNTER.exec(text.toString('latin1'))?.[2];
   return {
@@ -124,7 +124,7 @@ async function readColumns(server: Connection, databases: readonly string[]): Pr
     FROM information_schema.COLUMNS WHERE TABLE_SCHEMA ${among(databases)} ORDER BY ORDINAL_POSITION`);
   const tables = new Map<string, Column[]>();
   for (const [database = '', table = '', name = '', type = '', charset, extra = ''] of rows) {
-    const key = quoteQualified({ database, name: table });
+    const key = sqlName({ database, name: table });
     const columns = tables.get(key) ?? [];
     columns.push({ name, type: type.toLowerCase(), charset, isVirtual: extra.includes('VIRTUAL GENERATED') });
     tables.set(key, columns);
@@ -143,7 +143,7 @@ async function readTableFacts(server: Connection, databases: readonly string[]):
   const isShoal = await server.isShoal();
   const facts = new Map<string, TableFacts>();
   for (const [database = '', name = '', type, engine, createTime, options = '', count = '0'] of rows) {
-    const key = quoteQualified({ database, name });
+    const key = sqlName({ database, name });
     facts.set(key, {
       type,
       createTime,
@@ -167,7 +167,7 @@ async function rowIn(server: Connection, charset: string, sql: string): Promise<
 }
 
 export async function readProgram(server: Connection, object: ObjectName): Promise<Program | undefined> {
-  const show = `SHOW CREATE ${object.kind} ${quoteQualified(object)}`;
+  const show = `SHOW CREATE ${object.kind} ${sqlName(object)}`;
   const [row = []] = await server.rawRows(show);
   const shown = SHOWN[object.kind] ?? SHOWN_ROUTINE;
   const charset = String(row[shown.settings.character_set_client] ?? 'utf8mb4');
@@ -209,7 +209,7 @@ export async function readSchema(server: Connection, selection: Selection): Prom
       else schema.programs.push(program);
       return;
     }
-    const table = facts.get(quoteQualified(object));
+    const table = facts.get(sqlName(object));
     if (table === undefined) return;
     if (table.type === 'BASE TABLE')
       schema.tables.push({ ...table, ...object, ...(await showCreateTable(server, object)) });

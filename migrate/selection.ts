@@ -1,6 +1,6 @@
 /** The selection of a migration as the replication filters of Shoal and of MySQL take it. */
 
-import { quoteString } from '../parser/index.ts';
+import { quoteIdentifier, quoteString } from '../parser/index.ts';
 import { type Selection, selectsAccount, selectsDatabase } from '../sql/index.ts';
 import type { MigrationState } from './state.ts';
 
@@ -54,7 +54,12 @@ export function tableRules({
 export function replicationFilter(selection: Selection): string {
   const rules = tableRules(selection);
   const list = (patterns: readonly string[]): string => `(${patterns.map(quoteString).join(', ')})`;
-  const tables = rules.ignore_table.map((name) => `\`${name.replaceAll('`', '``').replace('.', '`.`')}\``);
+  const tables = rules.ignore_table.map((name) =>
+    name
+      .split(/\.(.*)/s, 2)
+      .map(quoteIdentifier)
+      .join('.'),
+  );
   return [
     `REPLICATE_WILD_DO_TABLE = ${list(rules.wild_do_table)}`,
     `REPLICATE_WILD_IGNORE_TABLE = ${list(rules.wild_ignore_table)}`,

@@ -16,7 +16,7 @@ import type { Connection } from './connection.ts';
 import { ERRNO, hasErrno, MigrationError, unlessErrno } from './errors.ts';
 import type { Migration } from './migration.ts';
 import { hasOtherEngines, isUnchanged, readSchema, type Schema, type Table } from './schema.ts';
-import { quoteQualified } from './sql-text.ts';
+import { sqlName } from './sql-text.ts';
 
 /** Writers queue behind the read lock while it waits for a long statement, so it gives up soon and tries again. */
 const LOCK_WAIT_SECONDS = 3;
@@ -84,7 +84,7 @@ export async function startSnapshotTransaction(connection: Connection): Promise<
 async function lockTables({ servers, sourceLogin }: Migration, tables: readonly Table[]): Promise<Connection> {
   const holder = await servers.openSource(sourceLogin);
   await holder.run(`SET lock_wait_timeout = ${LOCK_WAIT_SECONDS}`);
-  await holder.run(`LOCK TABLES ${tables.map((table) => `${quoteQualified(table)} READ`).join(', ')}`);
+  await holder.run(`LOCK TABLES ${tables.map((table) => `${sqlName(table)} READ`).join(', ')}`);
   return holder;
 }
 
@@ -104,9 +104,7 @@ function inReadingOrder(tables: readonly Table[]): readonly Table[] {
 
 /** Takes a metadata lock on the table. Returns false if the transaction cannot read it. */
 async function openTable(reader: Connection, table: Table): Promise<boolean> {
-  return (
-    (await unlessErrno(reader.rawRows(`SELECT 1 FROM ${quoteQualified(table)} LIMIT 1`), ...CHANGED)) !== undefined
-  );
+  return (await unlessErrno(reader.rawRows(`SELECT 1 FROM ${sqlName(table)} LIMIT 1`), ...CHANGED)) !== undefined;
 }
 
 export interface SnapshotOptions {

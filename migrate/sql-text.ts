@@ -1,14 +1,14 @@
-/** Quotes names and values. The sessions of a migration never use NO_BACKSLASH_ESCAPES for these. */
+/** Spells the names of objects, and edits the text of statements. */
 
-import { quoteIdentifier } from '../parser/index.ts';
+import { quoteQualified } from '../parser/index.ts';
 
 export interface QualifiedName {
   readonly database: string;
   readonly name: string;
 }
 
-export function quoteQualified({ database, name }: QualifiedName): string {
-  return `${quoteIdentifier(database)}.${quoteIdentifier(name)}`;
+export function sqlName({ database, name }: QualifiedName): string {
+  return quoteQualified(database, name);
 }
 
 /** Returns the name as messages and `--exclude` spell it. */

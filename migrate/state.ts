@@ -8,7 +8,7 @@ import { MIGRATION_DATABASE, type Selection } from '../sql/index.ts';
 import type { Connection } from './connection.ts';
 import { ERRNO, MigrationError, unlessErrno } from './errors.ts';
 import type { Login } from './options.ts';
-import { type QualifiedName, quoteQualified } from './sql-text.ts';
+import { type QualifiedName, sqlName } from './sql-text.ts';
 
 const FORMAT = 1;
 
@@ -69,6 +69,6 @@ export async function loadFingerprints(
 
 export async function saveFingerprint(target: Connection, table: QualifiedName, fingerprint: string): Promise<void> {
   await target.run(
-    `REPLACE INTO ${MIGRATION_DATABASE}.tables VALUES (${quoteString(quoteQualified(table))}, '${fingerprint}')`,
+    `REPLACE INTO ${MIGRATION_DATABASE}.tables VALUES (${quoteString(sqlName(table))}, '${fingerprint}')`,
   );
 }

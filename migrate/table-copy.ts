@@ -21,7 +21,7 @@ import type { Connection, RawRow, Warning } from './connection.ts';
 import { MigrationError, ServerError } from './errors.ts';
 import { encodeRows } from './load-file.ts';
 import type { Column, Table } from './schema.ts';
-import { plainName, quoteQualified } from './sql-text.ts';
+import { plainName, sqlName } from './sql-text.ts';
 import { mayDependOnZone } from './time-zones.ts';
 import { isTypedJson, stringPaths, typedJsonExpression } from './typed-json.ts';
 
@@ -48,7 +48,7 @@ export interface TableCopy {
 
 /** Returns the number of rows and the sum of their hashes. */
 export async function checksum(server: Connection, table: Table): Promise<{ rows: number; sum: string }> {
-  const [[rows, sum] = []] = await server.rows(`SELECT COUNT(*), SUM(${rowHash(table)}) FROM ${quoteQualified(table)}`);
+  const [[rows, sum] = []] = await server.rows(`SELECT COUNT(*), SUM(${rowHash(table)}) FROM ${sqlName(table)}`);
   return { rows: Number(rows), sum: sum ?? '0' };
 }
 
@@ -56,7 +56,7 @@ export async function checksum(server: Connection, table: Table): Promise<{ rows
 async function loadRows(copy: TableCopy, condition: string, isBulk: boolean): Promise<Warning | undefined> {
   const { source, target, table } = copy;
   const columns = storedColumns(table);
-  const name = quoteQualified(table);
+  const name = sqlName(table);
   // A table that has only virtual columns still has rows.
   const values = columns.map(mayDependOnZone(table) ? readWithOffset : readExpression).join(', ') || '0';
   const clauses = columns.length === 0 ? '(@unused)' : loadClauses(columns);
@@ -103,7 +103,7 @@ async function insertTypedRows(
   condition: string,
 ): Promise<Warning | undefined> {
   const columns = storedColumns(copy.table);
-  const name = quoteQualified(copy.table);
+  const name = sqlName(copy.table);
   const values = [...columns.map(readWithOffset), ...json.map(stringPaths)].join(', ');
   const insert = `INSERT INTO ${name} (${columns.map((column) => quoteIdentifier(column.name)).join(', ')}) VALUES `;
   let warning: Warning | undefined;
@@ -146,7 +146,7 @@ async function copyRows(copy: TableCopy, condition: string, isBulk: boolean): Pr
 async function bucketChecksums(server: Connection, table: Table, buckets: number): Promise<BigUint64Array> {
   const sums = new BigUint64Array(2 * buckets);
   const hash = rowHash(table);
-  const query = `SELECT ${hash} % ${buckets} AS shoal_bucket, COUNT(*), SUM(${hash}) FROM ${quoteQualified(table)} GROUP BY 1`;
+  const query = `SELECT ${hash} % ${buckets} AS shoal_bucket, COUNT(*), SUM(${hash}) FROM ${sqlName(table)} GROUP BY 1`;
   for await (const rows of server.batches(query)) {
     for (const [bucket, count, sum] of rows) sums.set([BigInt(`${count}`), BigInt(`${sum}`)], 2 * Number(`${bucket}`));
   }
@@ -156,7 +156,7 @@ async function bucketChecksums(server: Connection, table: Table, buckets: number
 /** Returns false, without changing anything, if too many rows differ. */
 async function repair(copy: TableCopy): Promise<boolean> {
   const { source, target, table } = copy;
-  const name = quoteQualified(table);
+  const name = sqlName(table);
   const rows = Number(await target.value(`SELECT COUNT(*) FROM ${name}`));
   const buckets = Math.min(Math.max(Math.ceil(rows / ROWS_PER_BUCKET), MIN_BUCKETS), MAX_BUCKETS);
   const [expected, found] = await Promise.all([
@@ -183,7 +183,7 @@ async function repair(copy: TableCopy): Promise<boolean> {
 /** Returns whether the table's earlier rows were kept. */
 export async function copyTable(copy: TableCopy): Promise<boolean> {
   const { target, table } = copy;
-  const name = quoteQualified(table);
+  const name = sqlName(table);
   try {
     if ((await target.value(`SELECT 1 FROM ${name} LIMIT 1`)) !== undefined) {
       if (await repair(copy)) return true;

@@ -19,7 +19,7 @@ import {
   showCreateTable,
   type Table,
 } from './schema.ts';
-import { quoteQualified, replaceInBytes } from './sql-text.ts';
+import { sqlName, replaceInBytes } from './sql-text.ts';
 import { loadFingerprints, saveFingerprint } from './state.ts';
 
 const ENABLED_EVENT = /^(.*? ON COMPLETION (?:NOT )?PRESERVE )(?:ENABLE|DISABLE ON REPLICA)\b/s;
@@ -38,7 +38,7 @@ export async function createObject(
     if ('settings' in object) await target.run(`SET ${object.settings}`);
     const { warnings } = await target.run(statement);
     const drops = kind === 'TABLE' ? columnsWithoutDefault(definition).map((name) => `ALTER ${name} DROP DEFAULT`) : [];
-    if (drops.length > 0) await target.run(`ALTER TABLE ${quoteQualified(object)} ${drops.join(', ')}`);
+    if (drops.length > 0) await target.run(`ALTER TABLE ${sqlName(object)} ${drops.join(', ')}`);
     return warnings;
   } catch (error) {
     if (error instanceof ServerError) return error;
@@ -63,8 +63,7 @@ function refused(object: ObjectName, { reason, errno }: ServerError): Problem {
 }
 
 export async function dropObjects(target: Connection, objects: readonly ObjectName[]): Promise<void> {
-  for (const object of objects.toReversed())
-    await target.run(`DROP ${object.kind} IF EXISTS ${quoteQualified(object)}`);
+  for (const object of objects.toReversed()) await target.run(`DROP ${object.kind} IF EXISTS ${sqlName(object)}`);
 }
 
 /** Lists the migration's objects on the target. An excluded object may be the user's replacement for it. */
@@ -164,11 +163,11 @@ export async function createTables(migration: Migration, schema: Schema): Promis
   const missing = new Map<string, Table>();
   for (const table of schema.tables) {
     const definition = await exactDefinition(migration, table);
-    if (Buffer.isBuffer(definition)) missing.set(quoteQualified(table), { ...table, definition });
+    if (Buffer.isBuffer(definition)) missing.set(sqlName(table), { ...table, definition });
     else problems.push(definition);
   }
   for (const found of await copiedObjects(migration)) {
-    const key = quoteQualified(found);
+    const key = sqlName(found);
     const table = missing.get(key);
     if (table !== undefined && fingerprints.get(key) === (await fingerprintOf(target, table))) missing.delete(key);
     else await dropObjects(target, [found]);
@@ -185,7 +184,7 @@ export async function createTables(migration: Migration, schema: Schema): Promis
 export async function raiseCounters(target: Connection, tables: readonly Table[]): Promise<void> {
   for (const table of tables) {
     if (table.nextId === undefined || table.nextId <= ((await showCreateTable(target, table)).nextId ?? 0n)) continue;
-    await target.run(`ALTER TABLE ${quoteQualified(table)} AUTO_INCREMENT = ${table.nextId}`);
+    await target.run(`ALTER TABLE ${sqlName(table)} AUTO_INCREMENT = ${table.nextId}`);
   }
 }
 

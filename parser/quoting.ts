@@ -56,6 +56,12 @@ export function quoteStringFor(mode: { readonly noBackslashEscapes: boolean }, t
   return mode.noBackslashEscapes ? enclosed(text, "'") : quoteString(text);
 }
 
+/** Returns a string literal that means the same in every sql_mode. */
+export function quoteHexString(text: string): string {
+  const digits = Array.from(new TextEncoder().encode(text), (byte) => byte.toString(16).padStart(2, '0'));
+  return `_utf8mb4 x'${digits.join('')}'`;
+}
+
 /** Quotes a string as SHOW CREATE prints comments, defaults and the elements of ENUM and SET. */
 export function quoteShownString(text: string): string {
   return enclosed(text.replace(/[\0\n\\]/g, withBackslash), "'");

@@ -36,8 +36,8 @@ export const TOP_LEVEL_IMPORTS = {
 };
 
 /**
- * The modules that other top-level folders may import, where there are more than `index.ts`. The additional ones serve
- * processes that use the network, so that the others do not load that code.
+ * The modules that other top-level folders may import, where there are more than `index.ts`. The additional ones let
+ * a process load only the code that it needs.
  */
 const PUBLIC_MODULES = {
   base: ['base/index.ts', 'base/rpc/index.ts'],
@@ -45,6 +45,7 @@ const PUBLIC_MODULES = {
   dashboard: ['dashboard/index.ts', 'dashboard/server/index.ts'],
   migrate: ['migrate/index.ts', 'migrate/options.ts'],
   importer: ['importer/index.ts', 'importer/api.ts', 'importer/library.ts'],
+  parser: ['parser/index.ts', 'parser/quoting.ts'],
   pd: ['pd/index.ts', 'pd/rpc/index.ts'],
   sql: [
     'sql/index.ts',

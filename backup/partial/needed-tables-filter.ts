@@ -6,6 +6,7 @@
  * objects.
  */
 
+import { quoteQualified } from '../../parser/index.ts';
 import { type ApplierFilter, type LoggedStatement, type ObjectName, quoteIdentifier } from '../../sql/index.ts';
 import { type NeededTables, type QualifiedName, qualified } from './needed-tables.ts';
 
@@ -16,7 +17,7 @@ interface Change {
 }
 
 function nameText({ database, table }: QualifiedName): string {
-  return `${quoteIdentifier(database)}.${quoteIdentifier(table)}`;
+  return quoteQualified(database, table);
 }
 
 /** Returns nothing for a statement that is not a schema change. One that names several tables is divided. */

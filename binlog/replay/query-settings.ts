@@ -1,5 +1,6 @@
 /** Converts the status variables of a QUERY event to session variables. */
 
+import { quoteShownString } from '../../parser/index.ts';
 import { type QueryEvent, STOPWORDS_OFF } from '../format/events.ts';
 
 const FOREIGN_KEYS_OFF = 1 << 26;
@@ -29,7 +30,7 @@ export function querySettings(
     auto_increment_offset: String(offset),
     lc_time_names: String(event.locale ?? 0),
     ...(event.text.endsWith(STOPWORDS_OFF) && { innodb_ft_enable_stopword: '0' }),
-    ...(timeZone !== undefined && { time_zone: `'${timeZone.replaceAll(/['\\]/g, '')}'` }),
+    ...(timeZone !== undefined && { time_zone: quoteShownString(timeZone) }),
     ...(event.timestampsAreNullable !== undefined && {
       explicit_defaults_for_timestamp: event.timestampsAreNullable ? '1' : '0',
     }),

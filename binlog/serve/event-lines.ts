@@ -1,5 +1,6 @@
 /** Formats the Info column of SHOW BINLOG EVENTS, with MySQL's wording. */
 
+import { quoteIdentifier } from '../../parser/index.ts';
 import { GtidSet } from '../../engine/index.ts';
 import type { ReadEvent } from '../format/event-reader.ts';
 import { EVENT, EVENT_FLAG } from '../format/event-types.ts';
@@ -61,8 +62,7 @@ export function endOfBranch(body: Buffer): string {
 
 function queryInfo(body: Buffer, flags: number): string {
   const { database, text, ddlXid } = readQuery(body, flags);
-  const use =
-    database === '' || (flags & EVENT_FLAG.suppressUse) !== 0 ? '' : `use \`${database.replaceAll('`', '``')}\`; `;
+  const use = database === '' || (flags & EVENT_FLAG.suppressUse) !== 0 ? '' : `use ${quoteIdentifier(database)}; `;
   return `${use}${text}${ddlXid === undefined ? '' : ` /* xid=${ddlXid} */`}`;
 }
 

@@ -3,8 +3,15 @@
  * and CREATE VIEW.
  */
 
+import {
+  quoteAccount,
+  quoteQualified,
+  type CreateTable,
+  type CreateView,
+  type DropTable,
+  type TableName,
+} from '../../parser/index.ts';
 import { findCharset } from '../../engine/index.ts';
-import type { CreateTable, CreateView, DropTable, TableName } from '../../parser/index.ts';
 import { type DdlJob, quoteIdentifier, showCreateTable } from '../../sql/index.ts';
 import { usesExtensions } from './ddl-extensions.ts';
 import type { FollowedSchema } from './followed-schema.ts';
@@ -17,8 +24,7 @@ export interface Place {
 }
 
 function nameIn(database: string, { schema, name }: TableName): string {
-  const isElsewhere = schema !== undefined && schema.name !== database;
-  return `${isElsewhere ? `${quoteIdentifier(schema.name)}.` : ''}${quoteIdentifier(name.name)}`;
+  return quoteQualified(schema?.name === database ? undefined : schema?.name, name.name);
 }
 
 export function dropText({ ifExists, tables }: DropTable, database: string): string {
@@ -94,11 +100,10 @@ export function viewText(statement: CreateView, place: Place): string {
   const text = Buffer.from(place.job.query);
   const stored = storedView(statement, place);
   if (stored === undefined) return place.job.query;
-  const { user, host } = accountOf(stored.definer);
   const names = columns.length === 0 ? '' : `(${columns.map(({ name }) => quoteIdentifier(name)).join(', ')})`;
   return [
     `${mode.toUpperCase()} ALGORITHM=${stored.algorithm}`,
-    `DEFINER=${quoteIdentifier(user)}@${quoteIdentifier(host)} SQL SECURITY ${stored.security}`,
+    `DEFINER=${quoteAccount(stored.definer)} SQL SECURITY ${stored.security}`,
     `VIEW ${nameIn(place.database, view)}${names} AS ${text.toString('utf8', query.start)}`,
   ].join(' ');
 }

@@ -40,11 +40,6 @@ function binaryOf(sql: string | Uint8Array): string {
   return Buffer.from(sql).toString('latin1');
 }
 
-/** Returns a string literal that means the same in every sql_mode. */
-export function literalOf(text: string): string {
-  return `_utf8mb4 x'${Buffer.from(text).toString('hex')}'`;
-}
-
 export class ServerSession {
   readonly options: SessionOptions;
   database: string | undefined;

@@ -55,10 +55,6 @@ export function plural(number: number, noun: string): string {
   return `${count(number)} ${noun}${number === 1 ? '' : 's'}`;
 }
 
-export function quotedName(name: string): string {
-  return `\`${name.replaceAll('`', '``')}\``;
-}
-
 /** Removes the spaces and the quotes that make a digest hard to read. */
 export function digestText(digest: string): string {
   return digest.replace(

@@ -1,8 +1,9 @@
 /** Reads the names for completion on demand and caches them. It uses a second connection, so the session is unaffected. */
 
+import { quoteHexString } from '../../../parser/quoting.ts';
 import { LruCache, recoverWith } from '../../../base/index.ts';
 import { quoteIdentifier } from '../../../parser/index.ts';
-import { literalOf, type ServerSession } from '../server-session.ts';
+import type { ServerSession } from '../server-session.ts';
 
 /** What completion needs to know about the server. The methods never reject. */
 export interface Names {
@@ -52,14 +53,14 @@ export class SchemaNames implements Names {
   }
 
   procedures(database: string): Promise<readonly string[]> {
-    const condition = `ROUTINE_SCHEMA = ${literalOf(database)} AND ROUTINE_TYPE = 'PROCEDURE'`;
+    const condition = `ROUTINE_SCHEMA = ${quoteHexString(database)} AND ROUTINE_TYPE = 'PROCEDURE'`;
     return this.#list(`SELECT ROUTINE_NAME FROM information_schema.ROUTINES WHERE ${condition}`);
   }
 
   columns(database: string, table?: string): Promise<readonly string[]> {
     if (table !== undefined)
       return this.#list(`SHOW COLUMNS FROM ${quoteIdentifier(database)}.${quoteIdentifier(table)}`);
-    const condition = `TABLE_SCHEMA = ${literalOf(database)}`;
+    const condition = `TABLE_SCHEMA = ${quoteHexString(database)}`;
     return this.#list(
       `SELECT DISTINCT COLUMN_NAME FROM information_schema.COLUMNS WHERE ${condition} LIMIT ${MAX_NAMES}`,
     );

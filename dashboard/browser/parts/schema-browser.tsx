@@ -2,7 +2,7 @@
 
 import { useEffect, useState } from 'preact/hooks';
 import type { SchemaObject } from '../../reports/api.ts';
-import { quotedName } from '../format.ts';
+import { quoteIdentifier } from '../../../parser/quoting.ts';
 import { act, messageOf } from '../server.ts';
 import { Failure } from './layout.tsx';
 
@@ -17,7 +17,7 @@ interface LevelProps {
 function Branch({ object, path, ...rest }: LevelProps & { readonly object: SchemaObject }) {
   const [isOpen, setOpen] = useState(false);
   const own = [...path, object.name];
-  const name = own.map(quotedName).join('.');
+  const name = own.map(quoteIdentifier).join('.');
   const [label, sql] = path.length === 0 ? ['Use', `USE ${name}`] : ['Rows', `SELECT * FROM ${name} LIMIT 100`];
   return (
     <li class="branch">
