@@ -3,9 +3,9 @@
  * limited number of times with exponential backoff. Other failures are thrown as BackupError.
  */
 
+import { LruCache, pause, type Env } from '../../base/index.ts';
 import { createHash } from 'node:crypto';
 import { AwsV4Signer } from 'aws4fetch';
-import { type Env, pause } from '../../base/index.ts';
 import { BackupError } from '../target.ts';
 import { SourceUnavailableError } from './credential-sources.ts';
 import { RenewedCredentials } from './renewed-credentials.ts';
@@ -109,7 +109,7 @@ export class S3Client {
   /** How far the store's clock is ahead of ours. Signatures include the time. */
   #skewMs = 0;
   /** A cache of signing keys, which are derived from the secret for each day. */
-  readonly #signingKeys = new Map<string, ArrayBuffer>();
+  readonly #signingKeys = new LruCache<string, ArrayBuffer>(MAX_SIGNING_KEYS);
 
   constructor(env: S3Env, location: S3Location) {
     this.#env = env;
@@ -160,7 +160,6 @@ export class S3Client {
     const { method, key = '', query, headers, body, responseBytes = 0 } = request;
     const url = new URL(`${this.#bucketUrl()}/${encodedPath(key)}`);
     for (const [name, value] of Object.entries(query ?? {})) url.searchParams.set(name, value);
-    if (this.#signingKeys.size > MAX_SIGNING_KEYS) this.#signingKeys.clear();
     const time = new Date(this.#env.clock.nowMs() + this.#skewMs).toISOString();
     const signed = await new AwsV4Signer({
       ...credentials,
@@ -174,7 +173,8 @@ export class S3Client {
       },
       service: 's3',
       region: this.#region,
-      cache: this.#signingKeys,
+      // The signer calls only `get` and `set`.
+      cache: this.#signingKeys as unknown as Map<string, ArrayBuffer>,
       datetime: time.replace(/[:-]|\.\d{3}/g, ''),
     }).sign();
     const megabytes = ((body?.length ?? 0) + responseBytes) / (1 << 20);

@@ -1,6 +1,6 @@
 /** Decodes the events in BINLOG statements into rows for the local tables. */
 
-import { AssertionError } from '../../base/index.ts';
+import { AssertionError, LruCache } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
 import type { EventDecoder, ReplayedRows } from '../../sql/index.ts';
 import { eventName } from '../format/event-names.ts';
@@ -12,7 +12,7 @@ import { EventRows, MAX_TABLE_MAPS, ROWS_KINDS, SourceTable } from './event-rows
 export class SessionDecoder implements EventDecoder {
   /** The last format description event, which says whether the following events have checksums. */
   #format: Buffer | undefined;
-  readonly #tables = new Map<number, SourceTable>();
+  readonly #tables = new LruCache<number, SourceTable>(MAX_TABLE_MAPS);
 
   decode(events: Buffer): readonly ReplayedRows[] {
     const found: ReplayedRows[] = [];
@@ -54,7 +54,6 @@ export class SessionDecoder implements EventDecoder {
     const { type, body } = event;
     if (type === EVENT.tableMap) {
       const table = new SourceTable(body);
-      if (this.#tables.size >= MAX_TABLE_MAPS) this.#tables.clear();
       this.#tables.set(table.mapped.number, table);
       return undefined;
     }

@@ -210,6 +210,7 @@ export class SourceDecoder implements StreamDecoder {
     known: Partial<SourceTransaction>,
     isVoid = false,
   ): OpenTransaction {
+    // An LRU cache could evict a map that the current statement still needs.
     if (this.#tables.size >= MAX_TABLE_MAPS) this.#tables.clear();
     const start = { file: this.#file, position: this.#eventStart };
     const transaction = { gtid: undefined, serverId, seconds, start, isStatement: true, xid: undefined, ...known };
