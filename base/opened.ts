@@ -1,8 +1,15 @@
+interface Closable {
+  close(): Promise<void> | void;
+}
+
 /** A stack of open resources, which are closed in reverse order. */
 export class Opened {
   readonly #closers: (() => Promise<void>)[] = [];
 
-  add<T>(thing: T, close: (thing: T) => Promise<void> | void): T {
+  /** Without `close`, the resource is closed by its own method. */
+  add<T extends Closable>(thing: T): T;
+  add<T>(thing: T, close: (thing: T) => Promise<void> | void): T;
+  add<T>(thing: T, close = (it: T) => (it as Closable).close()): T {
     this.#closers.push(async () => close(thing));
     return thing;
   }

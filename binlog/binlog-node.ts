@@ -427,3 +427,8 @@ async function countOlder(storage: Storage, timers: Timers, ts: Ts): Promise<num
   const databases = await databasesAt(storage, timers, ts);
   return databases?.size === 0 ? 0 : 1;
 }
+
+/** Returns the timestamp after which GC must keep versions for the binlog. Until its node is open, GC must keep all. */
+export function gcLimitOf(node: BinlogNode | undefined): Ts | undefined {
+  return node?.hasLostHistory === true ? undefined : (node?.neededAfter ?? NO_TS);
+}

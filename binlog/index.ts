@@ -1,6 +1,6 @@
 /** The public API of the binlog. */
 
-export { BinlogNode, type BinlogOptions, endLog } from './binlog-node.ts';
+export { BinlogNode, type BinlogOptions, endLog, gcLimitOf } from './binlog-node.ts';
 export { useNewestFormat } from './event-format.ts';
 export { LogFiles, type LogFilesOptions } from './files/log-files.ts';
 export { EventBuffer } from './format/event-buffer.ts';

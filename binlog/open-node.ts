@@ -45,7 +45,6 @@ export async function openBinlogNode(place: BinlogNodeHost, opened: Opened): Pro
       quotaBytes: Number.MAX_SAFE_INTEGER,
       reserveBytes: RESERVED_DISK_BYTES,
     }),
-    (files) => files.close(),
   );
   const uuid = await serverUuid(storage, env.random);
   return opened.add(
@@ -58,7 +57,6 @@ export async function openBinlogNode(place: BinlogNodeHost, opened: Opened): Pro
       serverUuid: uuid,
       settings: { ...SETTINGS, serverId: serverIdOf(uuid) },
     }),
-    (node) => node.close(),
   );
 }
 

@@ -76,10 +76,8 @@ async function ask(login: LoginFlags, statements: readonly string[]): Promise<vo
   process.exitCode = await runShell({ ...login, database: undefined, execute });
 }
 
-export function addBackupCommands(program: Command, portOf: (text: string) => number): void {
-  const withServer = (command: Command): Command => withLoginFlags(command, portOf);
-
-  withServer(
+export function addBackupCommands(program: Command): void {
+  withLoginFlags(
     program.command('backup').description('back up the data of a running server to a directory or an S3 bucket'),
   )
     .argument('[target]', 'a directory on the server, or s3://BUCKET/FOLDER; omit it to list recent backups')
@@ -100,7 +98,7 @@ export function addBackupCommands(program: Command, portOf: (text: string) => nu
       await ask(flags, flags.log === true ? [`BACKUP LOGS TO ${url}${keyOption(flags)}`, copy] : [copy]);
     });
 
-  withServer(
+  withLoginFlags(
     program
       .command('restore')
       .description('restore a backup into an empty server, or some of its databases or tables into any server'),

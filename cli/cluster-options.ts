@@ -14,11 +14,6 @@ export function addressText({ host, port }: Address): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** Returns host:port of a status port, or '' if the port is chosen at startup. */
-export function statusAddressOf({ host }: Address, port: number): string {
-  return port === 0 ? '' : addressText({ host, port });
-}
-
 /** Returns the address that other processes connect to: the configured one, or else the bound one. */
 export function advertised(configured: string, bound: Address): string {
   return configured === '' ? addressText(bound) : configured;

@@ -1,5 +1,6 @@
 /** The message with which a server that is ready tells the user how to connect. */
 
+import { addressText } from './cluster-options.ts';
 import type { Address } from '../base/index.ts';
 
 const DEFAULT: Address = { host: '127.0.0.1', port: 4000 };
@@ -10,8 +11,7 @@ function reachableHost(host: string): string {
 }
 
 function authority({ host, port }: Address): string {
-  const name = reachableHost(host);
-  return `${name.includes(':') ? `[${name}]` : name}:${port}`;
+  return addressText({ host: reachableHost(host), port });
 }
 
 /** Returns indented lines that name the shell, other clients and the dashboard. */

@@ -14,7 +14,7 @@ import type { PlaygroundFlags } from './playground/playground.ts';
 import { type OpenRole, runRole } from './run-role.ts';
 import { addShellCommand } from './shell/command.ts';
 import { explainStartError } from './start-error.ts';
-import { addTransferCommands } from './transfer/commands.ts';
+import { addExportCommand, addImportCommand } from './transfer/commands.ts';
 
 /** The flags that this file reads itself. The others only set configuration keys. */
 interface CommonFlags {
@@ -48,12 +48,8 @@ function playgroundConfig({ config, memoryBudgetMb }: PlaygroundFlags): Config {
   return configOf('start', flags);
 }
 
-async function run(command: ServerCommand, flags: CommonFlags, load: () => Promise<OpenRole>): Promise<void> {
-  await orExplain(async () => {
-    const config = configOf(command, flags);
-    const endsWithInput = flags.endWithInput === true;
-    await runRole(command, await load(), config, { json: flags.json === true, endsWithInput });
-  });
+function run(command: ServerCommand, flags: CommonFlags, config: Config, open: OpenRole): Promise<void> {
+  return runRole(command, open, config, { json: flags.json === true, endsWithInput: flags.endWithInput === true });
 }
 
 /** If the action fails, prints the reason as one sentence and exits. */
@@ -80,64 +76,54 @@ function role(name: ServerCommand, description: string): Command {
 
 role('start', 'run a complete database server, alone or as a node of a cluster').action(async (given: StartFlags) => {
   const flags = { ...given, binlog: given.binlog ?? (given.memory === true ? 'off' : undefined) };
-  let isOne = true;
-  let isNode = false;
   await orExplain(async () => {
     const config = configOf('start', flags);
     checkNodeSettings(config, flags);
-    isNode = config.node.addr !== '';
-    if (isNode) return;
+    if (config.node.addr !== '') return run('start', flags, config, (await import('./node/node.ts')).openNode);
     const { storesOf } = await import('./several-stores/store-count.ts');
     const stores = await storesOf(config);
-    isOne = stores === 1;
-    if (isOne) return;
+    if (stores === 1) return run('start', flags, config, (await import('./embedded.ts')).openEmbeddedCluster);
     const { runSeveralStores } = await import('./several-stores/run.ts');
     await runSeveralStores(config, { stores, ...flags });
   });
-  if (isNode) await run('start', flags, async () => (await import('./node/node.ts')).openNode);
-  else if (isOne) await run('start', flags, async () => (await import('./embedded.ts')).openEmbeddedCluster);
 });
 
 role('pd', 'run a member of the placement driver (PD) of a cluster').action((flags: CommonFlags) =>
-  run('pd', flags, async () => (await import('./roles/pd.ts')).openPdRole),
+  orExplain(async () => run('pd', flags, configOf('pd', flags), (await import('./roles/pd.ts')).openPdRole)),
 );
 
 role('store', 'run a storage node of a cluster').action((flags: CommonFlags) =>
-  run('store', flags, async () => (await import('./roles/store.ts')).openStoreRole),
+  orExplain(async () =>
+    run('store', flags, configOf('store', flags), (await import('./roles/store.ts')).openStoreRole),
+  ),
 );
 
 role('sql', 'run a MySQL gateway of a cluster').action((flags: CommonFlags) =>
-  run('sql', flags, async () => (await import('./roles/sql.ts')).openSqlRole),
+  orExplain(async () => run('sql', flags, configOf('sql', flags), (await import('./roles/sql.ts')).openSqlRole)),
 );
 
 role('binlog', 'run a node that writes the binary log of a cluster').action((flags: CommonFlags) =>
-  run('binlog', flags, async () => (await import('./roles/binlog.ts')).openBinlogRole),
+  orExplain(async () =>
+    run('binlog', flags, configOf('binlog', flags), (await import('./roles/binlog.ts')).openBinlogRole),
+  ),
 );
 
 role('columnar', 'run a node that holds columnar replicas for a cluster').action((flags: CommonFlags) =>
-  run('columnar', flags, async () => (await import('./roles/columnar.ts')).openColumnarRole),
+  orExplain(async () =>
+    run('columnar', flags, configOf('columnar', flags), (await import('./roles/columnar.ts')).openColumnarRole),
+  ),
 );
 
 const ctl = withConfigFlags(program.command('ctl'), 'ctl')
   .description('inspect and administer a cluster through PD')
   .option('--json', 'print the result as JSON');
-addCtlCommands(
-  ctl,
-  async (question) => {
-    const flags = ctl.opts<CommonFlags>();
-    await orExplain(async () => {
-      const { askPd } = await import('./ctl/pd-request.ts');
-      await askPd(configOf('ctl', flags), question, flags.json === true);
-    });
-  },
-  async (storeIds, isAgreed) => {
-    const flags = ctl.opts<CommonFlags>();
-    await orExplain(async () => {
-      const { recoverRegions } = await import('./ctl/pd-request.ts');
-      await recoverRegions(configOf('ctl', flags), { storeIds, isAgreed, isJson: flags.json === true });
-    });
-  },
-);
+addCtlCommands(ctl, async (question) => {
+  const flags = ctl.opts<CommonFlags>();
+  await orExplain(async () => {
+    const { askPd } = await import('./ctl/pd-request.ts');
+    await askPd(configOf('ctl', flags), question, flags.json === true);
+  });
+});
 
 program
   .command('playground')
@@ -171,10 +157,11 @@ program
   });
 
 addCertCommands(program, orExplain);
-addBackupCommands(program, parsePort);
-addTransferCommands(program, parsePort);
-addMigrateCommand(program, parsePort);
-addShellCommand(program, parsePort);
+addBackupCommands(program);
+addImportCommand(program);
+addExportCommand(program);
+addMigrateCommand(program);
+addShellCommand(program);
 
 program.addHelpText(
   'after',

@@ -3,18 +3,19 @@
  * listens on, and shuts it down gracefully on a signal.
  */
 
-import { isatty } from 'node:tty';
 import {
-  type Address,
+  Opened,
+  RECOVERED_BUG,
   createLogger,
+  paceHeap,
+  realEnv,
+  reportBugsTo,
+  type Address,
   type Env,
   type Logger,
   type MemoryBudget,
-  paceHeap,
-  RECOVERED_BUG,
-  realEnv,
-  reportBugsTo,
 } from '../base/index.ts';
+import { isatty } from 'node:tty';
 import type { Config, ServerCommand } from './config.ts';
 import { memorySettings } from './memory-settings.ts';
 import { whenNpmIsGone } from './started-by-npm.ts';
@@ -54,16 +55,19 @@ export interface RunOptions {
 }
 
 /** `config` and `memory` come from `memorySettings`, and `env.host` is the budget's. */
-export type OpenRole = (env: Env, config: Config, log: Logger, memory: MemoryBudget) => Promise<RunningRole>;
+export interface ProcessParts {
+  readonly env: Env;
+  readonly config: Config;
+  readonly log: Logger;
+  readonly memory: MemoryBudget;
+}
 
-function announce({ listeners, greeting }: RunningRole, { json }: RunOptions): void {
-  if (!json) {
-    process.stdout.write(`${greeting}\n`);
-    return;
-  }
-  const lines: object[] = listeners.map(({ role, address }) => ({ role, ...address, pid: process.pid }));
-  lines.push({ ready: true });
-  process.stdout.write(lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
+/** If it rejects, the caller closes `opened`. */
+export type OpenRole = (parts: ProcessParts, opened: Opened) => Promise<RunningRole>;
+
+/** Prints the output of `--json`: one line for each listener or process, and then the line that says it is ready. */
+export function printReady(lines: readonly object[]): void {
+  process.stdout.write([...lines, { ready: true }].map((line) => `${JSON.stringify(line)}\n`).join(''));
 }
 
 const INPUT_ENDED = 'standard input closed';
@@ -141,10 +145,16 @@ export async function runRole(
   const tracer = await tracerOf(config, log);
   const env: Env = { ...realEnv, host: memory.host, tracer };
   const pacing = paceHeap(env.host, env.timers);
-  const running = await Promise.race([open(env, config, log, memory), stopped]);
+  const opened = new Opened();
+  const opening = open({ env, config, log, memory }, opened).catch(async (error: unknown) => {
+    await opened.close();
+    throw error;
+  });
+  const running = await Promise.race([opening, stopped]);
   // A signal arrived during startup, for example while waiting for PD. Nothing has been served, so exit immediately.
   if (typeof running === 'string') process.exit(0);
-  announce(running, options);
+  if (options.json) printReady(running.listeners.map(({ role, address }) => ({ role, ...address, pid: process.pid })));
+  else process.stdout.write(`${running.greeting}\n`);
   const settled = running
     .settle()
     .catch((error: unknown) =>

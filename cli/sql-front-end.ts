@@ -3,15 +3,13 @@
  * gateway share this code.
  */
 
+import { type ProcessParts, type RunningRole } from './run-role.ts';
 import { join, resolve } from 'node:path';
 import type { GcHold } from '../backup/index.ts';
 import { BackupService } from '../backup/index.ts';
 import {
   type Disk,
-  type Env,
   keyOf,
-  type Logger,
-  type MemoryBudget,
   Metrics,
   memoryShares,
   type Opened,
@@ -48,7 +46,6 @@ import { serverGreeting } from './greeting.ts';
 import { columnarSettings, helperSettings } from './helper-settings.ts';
 import { runInitScript } from './init-script.ts';
 import { type OwnMember, ownReport } from './members/own-report.ts';
-import type { RunningRole } from './run-role.ts';
 import { MEGABYTE } from './schedule-options.ts';
 import { secureFolder } from './secure-folder.ts';
 import { exportMetric } from './status/metric-definitions.ts';
@@ -62,13 +59,10 @@ const CATALOG_KEY = keyOf('m');
 const CONNECT_TIMEOUT_MS = 10_000;
 const SECOND_MS = 1000;
 
-export type ColumnarNodesLink = NonNullable<SqlOptions['columnarNodes']>;
-
 export interface SqlFrontEndOptions extends Pick<SqlOptions, 'featureVersion' | 'binlogVersions' | 'advertisedHost'> {
   /** The sections of the configuration that the process reports in addition to those of a gateway. */
   readonly moreTables?: OwnMember['tables'] | undefined;
   readonly storage: Storage;
-  readonly memory: MemoryBudget;
   /** Whether other gateways use the same storage. */
   readonly isShared: boolean;
   /** Access to the regions and stores of the cluster. */
@@ -78,7 +72,7 @@ export interface SqlFrontEndOptions extends Pick<SqlOptions, 'featureVersion' | 
   /** The CDC feed that updates columnar replicas. Without it there are no replicas. */
   readonly feed?: ChangeFeed | undefined;
   /** The connections to the columnar nodes. Absent in a single-process server. */
-  readonly columnarNodes?: ColumnarNodesLink | undefined;
+  readonly columnarNodes?: SqlOptions['columnarNodes'];
   /** The directory in which this process persists its columnar replicas. */
   readonly copiesDirectory?: string | undefined;
   /** Collects reports from the other processes of the cluster. Absent in a single-process server. */
@@ -139,15 +133,12 @@ function alone(own: () => OwnMember): ClusterMembers {
 }
 
 async function openLayer(
-  env: Env,
-  config: Config,
-  log: Logger,
+  { env, config, log, memory: memoryBudget }: ProcessParts,
   maxConnections: number,
   options: SqlFrontEndOptions,
   history: MetricHistory,
 ): Promise<SqlLayer> {
   const { storage, isShared, cluster, binlog, feed, garbage, copiesDirectory, members = alone } = options;
-  const { columnarNodes, memory: memoryBudget } = options;
   const { 'sql-port': port, 'status-port': statusPort } = config.server;
   const { advertisedHost: host = config.server.host, moreTables = [] } = options;
   // Other gateways can ask for a report while the layer is still opening.
@@ -201,7 +192,7 @@ async function openLayer(
     },
     helpers: helperSettings(config, memoryBudget.plan, directory, log),
     columnar: columnarSettings(config, memoryBudget.plan, directory, log, { feed, copiesDirectory }),
-    columnarNodes,
+    columnarNodes: options.columnarNodes,
     version,
     mysqlVersion: config.server['mysql-version'] === 'stored' ? undefined : config.server['mysql-version'],
     systemTimeZone,
@@ -347,16 +338,15 @@ function registerReaderMetrics(
 
 /** Rejects if a step fails. The caller must then close `opened`. */
 export async function openSqlFrontEnd(
-  env: Env,
-  config: Config,
-  log: Logger,
+  parts: ProcessParts,
   opened: Opened,
   options: SqlFrontEndOptions,
 ): Promise<RunningRole> {
+  const { env, config, log, memory } = parts;
   const { server: settings } = config;
   const maxConnections = await connectionLimit(env.disk, settings['max-connections'], log);
-  const history = opened.add(new MetricHistory(env), (it) => it.close());
-  const sql = opened.add(await openLayer(env, config, log, maxConnections, options, history), (it) => it.close());
+  const history = opened.add(new MetricHistory(env));
+  const sql = opened.add(await openLayer(parts, maxConnections, options, history));
   if (settings.init !== '') await runInitScript(sql, settings.init, log);
   const keys = options.certificateDisk ?? env.disk;
   const certificate = await certificateIn(keys, env.clock, settings['data-dir']);
@@ -373,7 +363,7 @@ export async function openSqlFrontEnd(
     onInternalError: (error, connectionId) => log.error({ err: error, connectionId }, 'a command failed unexpectedly'),
   });
   const sqlAddress = await server.listen();
-  opened.add(server, (it) => it.close());
+  opened.add(server);
   let isStopping = false;
   const metrics = new Metrics();
   metrics.collectProcessMetrics();
@@ -390,7 +380,7 @@ export async function openSqlFrontEnd(
   registerBackupMetrics(metrics, sql);
   if (sql.channels !== undefined) registerChannelMetrics(metrics, sql.channels);
   exportMetric(metrics, 'shoal_ttl_rows', () => new Map(Object.entries(sql.expiry.rows)));
-  registerMemory(metrics, options.memory);
+  registerMemory(metrics, memory);
   registerDisk(metrics, env.disk, settings['data-dir']);
   registerCertificates(metrics, {
     clients: async () => (await certificate()).certificate,
@@ -399,7 +389,7 @@ export async function openSqlFrontEnd(
   const { clockHistory } = sql.context;
   const { skew } = clockHistory;
   const watch = watchClock({ timers: env.timers, logger: log, metrics, skew, sample: () => clockHistory.observe() });
-  opened.add(watch, (it) => it.close());
+  opened.add(watch);
   options.registerMetrics(metrics, skew);
   history.start(metrics);
   const status = await startStatusServer(
@@ -428,7 +418,7 @@ export async function openSqlFrontEnd(
       }),
     },
   );
-  opened.add(status, (it) => it.close());
+  opened.add(status);
   const flight = await openFlight(env, config, opened, {
     sessions: sql.sessions,
     version: sql.context.version,

@@ -20,7 +20,7 @@ async function readText(disk: Disk, path: string): Promise<string | undefined> {
   return bytes === undefined ? undefined : Buffer.from(bytes).toString('utf8');
 }
 
-function belongTogether(key: string, certificate: string): boolean {
+export function belongTogether(key: string, certificate: string): boolean {
   try {
     return new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key));
   } catch (error) {

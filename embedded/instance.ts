@@ -3,12 +3,20 @@
  * directory. Applications use it through the `Shoal` class, whose `reset` method replaces the instance with a new one.
  */
 
+import {
+  SessionDecoder,
+  SourceDecoder,
+  endLog,
+  gcLimitOf,
+  hasLog,
+  openBinlogNode,
+  type BinlogNode,
+} from '../binlog/index.ts';
 import { join } from 'node:path';
 import {
   createLogger,
   type Env,
   type MemoryBudget,
-  NO_TS,
   Opened,
   pause,
   type Random,
@@ -19,7 +27,6 @@ import {
   type ValueOrPromise,
   version,
 } from '../base/index.ts';
-import { type BinlogNode, endLog, hasLog, openBinlogNode, SessionDecoder, SourceDecoder } from '../binlog/index.ts';
 import type { TimestampOracle } from '../pd/index.ts';
 import { MySqlServer, type MysqlVersion, openSql, type SessionFactory, type SqlLayer } from '../sql/index.ts';
 import {
@@ -118,7 +125,7 @@ function storeInMemory(env: Env, engine: MemoryEngine, { faults, shortcuts }: In
   const { clock, timers } = env;
   const delay = (): Promise<void> | undefined =>
     faults.diskDelayMs > 0 ? pause(unfakedTimers, faults.diskDelayMs) : undefined;
-  const store = opened.add(new MemoryStore({ engine, clock, timers, delay, shortcuts }), (it) => it.close());
+  const store = opened.add(new MemoryStore({ engine, clock, timers, delay, shortcuts }));
   const { host, oracle, cluster, feed } = store;
   return { host, oracle, cluster, feed, copy: () => store.copy() };
 }
@@ -139,7 +146,6 @@ async function storeInDirectory(
       shortcuts,
       ...storeMemoryOptions(memory),
     }),
-    (it) => it.close(),
   );
   const { node, pd, feed, featureVersion } = lone;
   measureStoreMemory(memory, node.store);
@@ -183,11 +189,9 @@ async function open(options: InstanceOptions, opened: Opened): Promise<Instance>
   let binlog: BinlogNode | undefined;
   // Hold GC back until it is known whether there is a binlog that needs the history.
   let mayHaveLog = isStored;
-  const neededAfter = (): Ts | undefined =>
-    mayHaveLog && binlog?.hasLostHistory !== true ? (binlog?.neededAfter ?? NO_TS) : undefined;
+  const neededAfter = (): Ts | undefined => (mayHaveLog ? gcLimitOf(binlog) : undefined);
   const storage = opened.add(
     await openStorage({ host, oracle, clock, timers, gc: { ...GARBAGE_COLLECTION, neededAfter, recordSafePoint } }),
-    (it) => it.close(),
   );
   // Continue the binlog of a server that uses this directory, so that its consumers miss nothing.
   if (isStored && (await hasLog(storage))) {
@@ -229,7 +233,6 @@ async function open(options: InstanceOptions, opened: Opened): Promise<Instance>
               isInMemory: !isStored,
             },
     }),
-    (it) => it.close(),
   );
   const sessions = wrapSessions(sql.sessions, options.faults, (connectionId) => server.cut(connectionId));
   const server: MySqlServer = new MySqlServer(env.sql, sessions, {

@@ -31,10 +31,8 @@ export async function withScratchServer(
   try {
     await disk.makeDirectory(directory);
     const place = { directory, pdDirectory: join(directory, 'pd'), address: '127.0.0.1:0' };
-    const { node, pd } = opened.add(await openLoneStore(env, { ...place, cacheBytes: CACHE_BYTES }), (it) =>
-      it.close(),
-    );
-    const storage = opened.add(await openStorage({ host: node.host, oracle: pd, clock, timers }), (it) => it.close());
+    const { node, pd } = opened.add(await openLoneStore(env, { ...place, cacheBytes: CACHE_BYTES }));
+    const storage = opened.add(await openStorage({ host: node.host, oracle: pd, clock, timers }));
     const sql = await openSql({
       ...options,
       storage,
@@ -45,7 +43,7 @@ export async function withScratchServer(
         quotaBytes: Number.MAX_SAFE_INTEGER,
       }),
     });
-    await use(opened.add(sql, (it) => it.close()));
+    await use(opened.add(sql));
   } finally {
     await opened.close();
     await disk.remove(directory);

@@ -6,11 +6,11 @@
  * short transactions over many tables, which fills the key samples of the heat map.
  */
 
+import { Opened, createLogger, defined, loadConfig, realEnv } from '../../base/index.ts';
 import type { Profiler } from 'node:inspector';
 import { Session } from 'node:inspector/promises';
 import { parseArgs } from 'node:util';
 import { type Connection, createConnection } from 'mysql2/promise';
-import { createLogger, defined, loadConfig, realEnv } from '../../base/index.ts';
 import { configSchema } from '../../cli/config.ts';
 import { openEmbeddedCluster } from '../../cli/embedded.ts';
 import { memorySettings } from '../../cli/memory-settings.ts';
@@ -80,7 +80,10 @@ export async function runDashboard(argv: readonly string[]): Promise<number> {
   });
   const log = createLogger({ level: 'warn' });
   const { config: sized, memory } = memorySettings('start', config, realEnv.host, log);
-  const server = await openEmbeddedCluster({ ...realEnv, host: memory.host }, sized, log, memory);
+  const server = await openEmbeddedCluster(
+    { env: { ...realEnv, host: memory.host }, config: sized, log, memory },
+    new Opened(),
+  );
   const { address } = defined(server.listeners[0], 'the server listens');
   const connect = (): Promise<Connection> => createConnection({ ...address, user: 'root' });
   const clients = await Promise.all(Array.from({ length: Number(values.clients) }, connect));

@@ -3,11 +3,12 @@
  * in NAME.pem, and its private key in NAME-key.pem.
  */
 
-import { createPrivateKey, randomUUID, X509Certificate } from 'node:crypto';
+import { belongTogether } from '../tls-files.ts';
+import { randomUUID, X509Certificate } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
-import { ConfigError, reportIfBug } from '../../base/index.ts';
+import { ConfigError } from '../../base/index.ts';
 import { type CertificateRequest, makeCertificate } from '../../sql/index.ts';
 
 export const AUTHORITY = 'ca';
@@ -40,12 +41,7 @@ function readPair(directory: string, name: string, remedy: string): Pair {
   const missing = [paths.certificate, paths.key].find((path) => !existsSync(path));
   if (missing !== undefined) throw new ConfigError(`${missing} does not exist; ${remedy}`);
   const pair = { certificate: readFileSync(paths.certificate, 'utf8'), key: readFileSync(paths.key, 'utf8') };
-  try {
-    if (new X509Certificate(pair.certificate).checkPrivateKey(createPrivateKey(pair.key))) return pair;
-  } catch (error) {
-    // The error below also covers files that cannot be parsed.
-    reportIfBug(error);
-  }
+  if (belongTogether(pair.key, pair.certificate)) return pair;
   throw new ConfigError(`${paths.certificate} and ${paths.key} are damaged or do not match`);
 }
 

@@ -105,6 +105,6 @@ export async function openSecurity(
       log.warn(`failed to reload the TLS certificates (${lastProblem}); the previous ones stay in use`);
     },
   });
-  opened.add(reloads, async (it) => it.close()).start();
+  opened.add(reloads).start();
   return security;
 }

@@ -8,12 +8,12 @@ import { addRuleCommands } from './rules.ts';
 export type CtlQuestion =
   | AdminQuestion
   | { readonly kind: 'members' }
+  /** An empty `storeIds` selects the unreachable stores that block a region. */
+  | { readonly kind: 'guided-recovery'; readonly storeIds: readonly number[]; readonly isAgreed: boolean }
   | { readonly kind: 'remove-node'; readonly address: string }
   | { readonly kind: 'check'; readonly regionId: number | undefined };
 
 type Ask = (question: CtlQuestion) => Promise<void>;
-/** An empty `storeIds` selects the unreachable stores that block a region. */
-type Recover = (storeIds: readonly number[], isAgreed: boolean) => Promise<void>;
 
 const DEFAULT_LIMIT = 1000;
 
@@ -38,7 +38,7 @@ function argumentText(name: string): string {
   return `<${name.replace(/Id$/, '').replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}>`;
 }
 
-export function addCtlCommands(ctl: Command, ask: Ask, recover: Recover): void {
+export function addCtlCommands(ctl: Command, ask: Ask): void {
   ctl
     .command('health')
     .description('list the problems of the cluster with their remedies; exits with 1 if there are any')
@@ -74,7 +74,9 @@ export function addCtlCommands(ctl: Command, ask: Ask, recover: Recover): void {
     .option('--yes', 'accept the possible data loss without asking')
     .option('--status', 'show the progress of the most recent recovery')
     .action((stores: readonly string[], { yes, status }: { yes?: boolean; status?: boolean }) =>
-      status === true ? ask({ kind: 'recovery' }) : recover(stores.map(id), yes === true),
+      status === true
+        ? ask({ kind: 'recovery' })
+        : ask({ kind: 'guided-recovery', storeIds: stores.map(id), isAgreed: yes === true }),
     );
   const why = ctl
     .command('why')

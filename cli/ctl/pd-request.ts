@@ -15,7 +15,7 @@ import { checkReplicas } from './check-replicas.ts';
 import type { CtlQuestion } from './commands.ts';
 import { clusterHealth, healthText } from './health.ts';
 import { removeNode } from './nodes.ts';
-import { type RecoverOptions, recover } from './recover.ts';
+import { recover } from './recover.ts';
 import { ruleRows } from './rules.ts';
 
 const CONNECT_LIMIT_MS = 5000;
@@ -28,11 +28,10 @@ interface Place {
 
 /** Rejects with ConfigError if PD is unreachable, or with PdError. */
 export async function askPd(config: Config, question: CtlQuestion, isJson: boolean): Promise<void> {
-  const endpoints = pdEndpoints(config);
-  const security = await readSecurity(realEnv, config);
-  if (question.kind === 'health') return printHealth({ endpoints, security }, isJson);
-  const answer =
-    question.kind === 'members' ? await members({ endpoints, security }) : await ask({ endpoints, security }, question);
+  const place = { endpoints: pdEndpoints(config), security: await readSecurity(realEnv, config) };
+  if (question.kind === 'health') return printHealth(place, isJson);
+  if (question.kind === 'guided-recovery') return withPd(place, (pd) => recover(pd, { ...question, isJson }));
+  const answer = question.kind === 'members' ? await members(place) : await ask(place, question);
   if (isJson) process.stdout.write(`${JSON.stringify(answer)}\n`);
   else process.stdout.write(textOf(question.kind === 'rules' ? ruleRows(answer as readonly RuleGroupJson[]) : answer));
 }
@@ -49,13 +48,7 @@ async function printHealth(place: Place, isJson: boolean): Promise<never> {
   process.exit(health.state === 'healthy' ? 0 : 1);
 }
 
-/** Rejects as `recover` does, or with ConfigError if PD is unreachable. */
-export async function recoverRegions(config: Config, options: RecoverOptions): Promise<void> {
-  const place = { endpoints: pdEndpoints(config), security: await readSecurity(realEnv, config) };
-  await withPd(place, (driver) => recover(driver, options));
-}
-
-function ask(place: Place, question: Exclude<CtlQuestion, { kind: 'members' }>): Promise<unknown> {
+function ask(place: Place, question: Exclude<CtlQuestion, { kind: 'members' | 'guided-recovery' }>): Promise<unknown> {
   return withPd(place, async (pd) => {
     if (question.kind === 'check') {
       const regions = await checkReplicas({ ...realEnv, pd, security: place.security }, question.regionId);
@@ -93,7 +86,7 @@ async function withStorage(
   }
 }
 
-async function withPd<T>({ endpoints, security }: Place, use: (driver: GrpcPdClient) => Promise<T>): Promise<T> {
+async function withPd<T>({ endpoints, security }: Place, use: (pd: GrpcPdClient) => Promise<T>): Promise<T> {
   const { clock, timers } = realEnv;
   const logger = createLogger({ level: 'silent' });
   const connecting = GrpcPdClient.connect({ endpoints, clock, timers, security, logger });

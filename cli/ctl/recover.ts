@@ -28,11 +28,11 @@ const LOSSES: Readonly<Record<Loss, string>> = {
 };
 
 /** Rejects with ConfigError if the user declines or a store does not respond, or with PdError. */
-export async function recover(driver: PdAdmin, { storeIds, isAgreed, isJson }: RecoverOptions): Promise<void> {
+export async function recover(pd: PdAdmin, { storeIds, isAgreed, isJson }: RecoverOptions): Promise<void> {
   const say = (text: string): void => {
     if (!isJson) process.stdout.write(text);
   };
-  const losses = await survey(driver, storeIds, say);
+  const losses = await survey(pd, storeIds, say);
   if (losses.lostStores.length === 0) {
     say('Every region has a quorum: there is nothing to recover.\n');
     if (isJson) process.stdout.write(`${JSON.stringify(losses)}\n`);
@@ -41,19 +41,19 @@ export async function recover(driver: PdAdmin, { storeIds, isAgreed, isJson }: R
   say(textOf(losses));
   if (!isAgreed) await askFor(isJson ? `${JSON.stringify(losses)}\n` : '');
   const lost = losses.lostStores.map(({ storeId }) => storeId);
-  await driver.ask({ kind: 'recover', storeIds: lost });
-  const record = await watch(driver, say);
+  await pd.ask({ kind: 'recover', storeIds: lost });
+  const record = await watch(pd, say);
   if (isJson) process.stdout.write(`${JSON.stringify(record)}\n`);
   else process.stdout.write(outcomeOf(record));
   if (record.problem !== null) process.exitCode = 1;
 }
 
-async function survey(driver: PdAdmin, storeIds: readonly number[], say: (text: string) => void): Promise<LossAnswer> {
+async function survey(pd: PdAdmin, storeIds: readonly number[], say: (text: string) => void): Promise<LossAnswer> {
   const { clock, timers } = realEnv;
   const endMs = clock.monotonicMs() + SURVEY_LIMIT_MS;
   for (let attempt = 0; ; attempt++) {
     const isLate = clock.monotonicMs() > endMs;
-    const losses = await driver.ask({ kind: 'losses', storeIds }).catch((error: unknown) => {
+    const losses = await pd.ask({ kind: 'losses', storeIds }).catch((error: unknown) => {
       if (isLate || !(error instanceof PdError) || error.kind !== 'unavailable') throw error;
       return undefined;
     });
@@ -79,14 +79,14 @@ async function askFor(json: string): Promise<void> {
   if (answer.trim().toLowerCase() !== 'yes') throw new ConfigError('nothing was changed');
 }
 
-async function watch(driver: PdAdmin, say: (text: string) => void): Promise<RecoveryRecord> {
-  let told = 0;
+async function watch(pd: PdAdmin, say: (text: string) => void): Promise<RecoveryRecord> {
+  let printedMs = 0;
   for (;;) {
     // Errors are ignored, because PD may be electing a new leader.
-    const record = await driver.ask({ kind: 'recovery' }).catch(recoverWith(() => null));
+    const record = await pd.ask({ kind: 'recovery' }).catch(recoverWith(() => null));
     for (const { atMs, text } of record?.steps ?? []) {
-      if (atMs <= told) continue;
-      told = atMs;
+      if (atMs <= printedMs) continue;
+      printedMs = atMs;
       say(`${new Date(atMs).toISOString()}  ${text}\n`);
     }
     if (record !== null && record.endedAtMs !== null) return record;

@@ -37,19 +37,19 @@ export interface MemberLinks {
   readonly logger: Logger;
 }
 
-type Place = Pick<MemberReport, 'type' | 'instance'> & Partial<MemberReport>;
+type ListedMember = Pick<MemberReport, 'type' | 'instance'> & Partial<MemberReport>;
 
-const LISTS = [drivers, stores, columnarNodes, binlogs] as const;
+const LISTS = [pdMembers, stores, columnarNodes, binlogs] as const;
 
 /** Collects reports during an outage too: a list of processes that cannot be read is replaced by its last version. */
 export class MemberSurvey {
   readonly #links: MemberLinks;
-  readonly #lists: readonly (() => Promise<Refreshed<readonly Place[]>>)[];
+  readonly #lists: readonly (() => Promise<Refreshed<readonly ListedMember[]>>)[];
 
   constructor(links: MemberLinks, waitMs: number) {
     this.#links = links;
     this.#lists = LISTS.map((list) => {
-      const known = new LastKnown(links.timers, waitMs, list === drivers ? configuredDrivers(links) : []);
+      const known = new LastKnown(links.timers, waitMs, list === pdMembers ? configuredPdMembers(links) : []);
       return () => known.refresh(() => list(links));
     });
   }
@@ -74,7 +74,7 @@ export function clusterMembers(links: MemberLinks, own: () => OwnMember): Cluste
   };
 }
 
-async function drivers(links: MemberLinks): Promise<readonly Place[]> {
+async function pdMembers(links: MemberLinks): Promise<readonly ListedMember[]> {
   for (const address of new Set([links.pd.leaderAddress, ...links.endpoints])) {
     try {
       const { members, leader } = await membersAt(address, links, TIMEOUT_MS);
@@ -88,14 +88,14 @@ async function drivers(links: MemberLinks): Promise<readonly Place[]> {
       reportIfBug(error);
     }
   }
-  return configuredDrivers(links);
+  return configuredPdMembers(links);
 }
 
-function configuredDrivers({ endpoints }: MemberLinks): readonly Place[] {
+function configuredPdMembers({ endpoints }: MemberLinks): readonly ListedMember[] {
   return endpoints.map((instance) => ({ type: 'pd', instance }));
 }
 
-async function stores({ pd }: MemberLinks): Promise<readonly Place[]> {
+async function stores({ pd }: MemberLinks): Promise<readonly ListedMember[]> {
   const known = await pd.getAllStores();
   return known.map(({ address, statusAddress, tikvBuild, version, startedAtMs }) => ({
     type: 'tikv',
@@ -106,25 +106,29 @@ async function stores({ pd }: MemberLinks): Promise<readonly Place[]> {
 }
 
 /** An older version of PD does not support the request, and has no columnar nodes. */
-async function columnarNodes({ pd, storage }: MemberLinks): Promise<readonly Place[]> {
+async function columnarNodes({ pd, storage }: MemberLinks): Promise<readonly ListedMember[]> {
   const nodes = await withColumnarNodeList(pd, storage)
     .ask({ kind: 'columnar-nodes' })
     .catch(recoverWith(() => []));
   return nodes.map(({ address }) => ({ type: 'tiflash', instance: address }));
 }
 
-async function binlogs({ storage }: MemberLinks): Promise<readonly Place[]> {
+async function binlogs({ storage }: MemberLinks): Promise<readonly ListedMember[]> {
   return (await binlogAddresses(storage)).map((instance) => ({ type: 'binlog', instance }));
 }
 
 /** TiKV and its PD have no member service. What is known about them comes from PD. */
-async function withoutReport({ storage, security, timers }: MemberLinks, place: Place): Promise<Place> {
+async function withoutReport({ storage, security, timers }: MemberLinks, place: ListedMember): Promise<ListedMember> {
   if (place.type !== 'pd' || storage.isTikv !== true) return { ...place, isLeader: undefined };
   const api = new TikvPdApi({ address: () => place.instance, security, timers });
   return { ...place, statusAddress: place.instance, ...(await api.member().catch(recoverWith(() => ({})))) };
 }
 
-async function reportOf(links: MemberLinks, place: Place, wanted: DetailRequest | undefined): Promise<MemberReport> {
+async function reportOf(
+  links: MemberLinks,
+  place: ListedMember,
+  wanted: DetailRequest | undefined,
+): Promise<MemberReport> {
   const { clock, security, logger } = links;
   const channel = new GrpcChannel({ address: place.instance, clock, security });
   const request = memberinfo.ReportRequest.create({

@@ -25,7 +25,7 @@ Examples:
   shoal migrate mysql://mover@db1:3306             copy, start replication and compare
   shoal migrate --cutover                          finish, after writes to the source have stopped`;
 
-export function addMigrateCommand(program: Command, portOf: (text: string) => number): void {
+export function addMigrateCommand(program: Command): void {
   const command = program
     .command('migrate')
     .description('move the databases and accounts of a running MySQL or Shoal server into Shoal')
@@ -40,7 +40,7 @@ export function addMigrateCommand(program: Command, portOf: (text: string) => nu
     .addOption(new Option('--cutover', 'wait for zero lag, compare, and stop replication').conflicts('abandon'))
     .option('--allow-source-writes', 'with --cutover: databases that are not migrated are still being written')
     .option('--abandon', 'stop replication and forget the migration; the copied data stays');
-  withLoginFlags(command, portOf)
+  withLoginFlags(command)
     .addHelpText('after', HELP)
     .action(async (source: string | undefined, flags: MigrateFlags & { readonly sourcePasswordFile?: string }) => {
       const { runMigrate } = await import('./run.ts');

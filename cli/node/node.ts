@@ -3,16 +3,9 @@
  * and a binlog node, with the same code as the separate roles. Its data directory has the layout of a single server's.
  */
 
+import { type ProcessParts, type RunningRole } from '../run-role.ts';
 import { join } from 'node:path';
-import {
-  ConfigError,
-  type Env,
-  type Logger,
-  type MemoryBudget,
-  Opened,
-  recoverWith,
-  within,
-} from '../../base/index.ts';
+import { ConfigError, type Env, type Logger, Opened, recoverWith, within } from '../../base/index.ts';
 import { cdcpb, deadlock, debugpb, tikvpb } from '../../base/rpc/index.ts';
 import {
   claimDirectory,
@@ -25,7 +18,6 @@ import { holdHistory } from '../roles/binlog-members.ts';
 import { RoleServer } from '../roles/role-server.ts';
 import { openGateway, openGatewayClients } from '../roles/sql.ts';
 import { openStorePart, type StorePart, type StorePlace } from '../roles/store.ts';
-import type { RunningRole } from '../run-role.ts';
 import { storesIn } from '../several-stores/store-count.ts';
 import type { SqlFrontEndOptions } from '../sql-front-end.ts';
 import { Discovery } from './discovery.ts';
@@ -156,10 +148,10 @@ function gatewayOptions(
 }
 
 /** Starts the node, waiting for as long as the cluster is unreachable. Rejects if a step fails. */
-export async function openNode(env: Env, given: Config, log: Logger, memory: MemoryBudget): Promise<RunningRole> {
+export async function openNode(parts: ProcessParts, opened: Opened): Promise<RunningRole> {
+  const { env, config: given, log, memory } = parts;
   const config = nodeConfig(given, log);
   const { 'data-dir': directory } = config.server;
-  const opened = new Opened();
   const ofClients = new ClusterClients(env, log);
   try {
     const settings = { ...config.server, ...config.node, gatewayHost: gatewayHost(config) };
@@ -167,10 +159,10 @@ export async function openNode(env: Env, given: Config, log: Logger, memory: Mem
     const { reachedAt, security, tlsStatus } = server;
     const { claimed, ...state } = await claim(env, directory, opened);
     for (const service of STORE_SERVICES) server.grpc.reserve(service);
-    const membership = opened.add(new Membership(server), (it) => it.close());
+    const membership = opened.add(new Membership(server));
     const discovery = new Discovery(server, Buffer.from(env.random.bytes(16)).toString('hex'));
     // The store closes after the port.
-    const ofStore = opened.add(new Opened(), (it) => it.close());
+    const ofStore = opened.add(new Opened());
     const address = await server.listen(opened);
     const { clusterId, peers } = await enterCluster(server, discovery, membership, state);
     const own = membership.member === undefined ? [] : [reachedAt];
@@ -221,7 +213,6 @@ export async function openNode(env: Env, given: Config, log: Logger, memory: Mem
     };
   } catch (error) {
     await ofClients.close();
-    await opened.close();
     throw error;
   }
 }

@@ -45,9 +45,9 @@ export interface PlannedProcess {
 export const HOST = '127.0.0.1';
 /** The number of ports that a playground may use, starting at its base port. */
 export const PORTS = 100;
-const STATUS_OFFSET = 50;
+export const STATUS_OFFSET = 50;
 
-const PLACES: Readonly<Record<PlaygroundRole, { readonly offset: number; readonly most: number }>> = {
+export const PORT_RANGES: Readonly<Record<PlaygroundRole, { readonly offset: number; readonly most: number }>> = {
   /** Nodes take the place of gateways, and listen for each other on the ports of PD. */
   node: { offset: 0, most: 10 },
   sql: { offset: 0, most: 10 },
@@ -57,10 +57,6 @@ const PLACES: Readonly<Record<PlaygroundRole, { readonly offset: number; readonl
   /** Columnar nodes use the upper half of the binlog range. */
   columnar: { offset: 45, most: 5 },
 };
-
-export function mostOf(role: PlaygroundRole): number {
-  return PLACES[role].most;
-}
 
 export function nameOf(role: PlaygroundRole, number: number): string {
   return `${role}-${number}`;
@@ -80,13 +76,13 @@ function labelsOf(labels: string, at: number): string {
 /** Returns all processes in startup order. */
 export function layOut(options: LayoutOptions): readonly PlannedProcess[] {
   const { counts, directory, basePort, formerPdCount, labels, tlsFlags = [] } = options;
-  const portOf = (role: PlaygroundRole, number: number): number => basePort + PLACES[role].offset + number - 1;
+  const portOf = (role: PlaygroundRole, number: number): number => basePort + PORT_RANGES[role].offset + number - 1;
   const addresses = Array.from({ length: counts.node || counts.pd }, (_, i) => `${HOST}:${portOf('pd', i + 1)}`);
-  const drivers = addresses.join(',');
+  const endpoints = addresses.join(',');
   const group = addresses.map((address, i) => `${nameOf('pd', i + 1)}=${address}`).join(',');
   const inCluster = (role: PlaygroundRole, number: number): readonly string[] => {
-    if (role === 'node') return ['--addr', `${HOST}:${portOf('pd', number)}`, '--join', drivers];
-    if (role !== 'pd') return ['--pd', drivers];
+    if (role === 'node') return ['--addr', `${HOST}:${portOf('pd', number)}`, '--join', endpoints];
+    if (role !== 'pd') return ['--pd', endpoints];
     const name = ['--name', nameOf(role, number)];
     if (formerPdCount === 0) return counts.pd === 1 ? name : [...name, '--initial-cluster', group];
     return number <= formerPdCount ? name : [...name, '--join', addresses.slice(0, formerPdCount).join(',')];

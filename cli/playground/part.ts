@@ -17,11 +17,10 @@ const TIKV_SHUTDOWN_MS = 15_000;
 /** How a process exited, such as `signal SIGKILL` or `exit code 1`. */
 export type Ending = string;
 
-export interface PartOptions {
-  /** Additional command-line arguments. */
-  readonly common: readonly string[];
-  /** Called once if the process exits unexpectedly. */
-  readonly onEnd: (part: Part, ending: Ending) => void;
+/** The flags that are passed on to every child process. */
+export interface ChildFlags {
+  readonly config?: string;
+  readonly logLevel?: string;
 }
 
 function lines(stream: Readable | null): Interface {
@@ -44,8 +43,10 @@ function logText(line: string): string {
  * The child gets its own process group, so that Ctrl+C reaches only the playground, which stops its children in order.
  * If the playground dies, their standard input closes and they exit.
  */
-function spawnShoal(words: readonly string[]): ChildProcess {
+function spawnShoal(words: readonly string[], { config, logLevel }: ChildFlags): ChildProcess {
   const args = [...process.execArgv, process.argv[1] ?? '', ...words, '--json', '--end-with-input'];
+  if (config !== undefined) args.push('--config', config);
+  if (logLevel !== undefined) args.push('--log-level', logLevel);
   return spawn(process.execPath, args, { stdio: ['pipe', 'pipe', 'pipe'], detached: true });
 }
 
@@ -55,9 +56,10 @@ export class Part {
   readonly #ended: Promise<unknown>;
   #isAskedToEnd = false;
 
-  constructor(plan: PlannedProcess, { common, onEnd }: PartOptions) {
+  /** `onEnd` is called once if the process exits unexpectedly. */
+  constructor(plan: PlannedProcess, flags: ChildFlags, onEnd: (part: Part, ending: Ending) => void) {
     this.plan = plan;
-    this.#child = plan.tikv === undefined ? spawnShoal([...plan.words, ...common]) : spawnTikvNode(plan.tikv);
+    this.#child = plan.tikv === undefined ? spawnShoal(plan.words, flags) : spawnTikvNode(plan.tikv);
     this.#child.stdin?.on('error', () => undefined);
     this.#ended = once(this.#child, 'close').then(([code, signal]) => {
       if (!this.#isAskedToEnd) onEnd(this, signal === null ? `exit code ${String(code)}` : `signal ${String(signal)}`);

@@ -3,17 +3,18 @@
  * restarted. The playground prints the command to restart it, and the other processes keep running.
  */
 
+import { type ChildFlags, type Part } from './part.ts';
+import { printReady, untilStopped } from '../run-role.ts';
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { ConfigError, realEnv } from '../../base/index.ts';
 import type { Config } from '../config.ts';
 import { withSharedBudget } from '../memory-settings.ts';
-import { untilStopped } from '../run-role.ts';
 import { certificatesIn, flagsFor, prepareCertificates } from './certificates.ts';
 import {
   HOST,
   layOut,
-  mostOf,
+  PORT_RANGES,
   nameOf,
   type PlannedProcess,
   type PlaygroundRole,
@@ -21,13 +22,12 @@ import {
   ROLES,
   type RoleCounts,
 } from './layout.ts';
-import type { Part } from './part.ts';
 import { ProcessGroup } from './process-group.ts';
 import { checkTikvNodes, fatalErrorOf, tikvCommandOf, untilTikvReplicates } from './tikv/launch.ts';
 import { type NodePlace, planTikv, REPLICAS } from './tikv/nodes.ts';
 import { findTikvPrograms } from './tikv/programs.ts';
 
-export interface PlaygroundFlags {
+export interface PlaygroundFlags extends ChildFlags {
   readonly nodes?: number;
   readonly pd?: number;
   readonly store?: number;
@@ -41,8 +41,6 @@ export interface PlaygroundFlags {
   readonly dataDir: string;
   readonly basePort: number;
   readonly memoryBudgetMb?: number;
-  readonly config?: string;
-  readonly logLevel?: string;
   readonly json?: boolean;
 }
 
@@ -75,8 +73,8 @@ function countOf(role: PlaygroundRole, given: number | undefined, directory: str
   const holdsData = role === 'store' || role === 'pd' || role === 'node';
   const flag = role === 'node' ? '--nodes' : `--${role}`;
   const count = given ?? (holdsData && former > 0 ? former : DEFAULT_COUNTS[role]);
-  if (count < LEAST[role] || count > mostOf(role)) {
-    throw new ConfigError(`${flag} ${count}: the count must be from ${LEAST[role]} to ${mostOf(role)}`);
+  if (count < LEAST[role] || count > PORT_RANGES[role].most) {
+    throw new ConfigError(`${flag} ${count}: the count must be from ${LEAST[role]} to ${PORT_RANGES[role].most}`);
   }
   if (holdsData && count < former) {
     throw new ConfigError(
@@ -168,7 +166,7 @@ function say(text: string): void {
 
 function announce(parts: readonly Part[], { dataDir, json, tls, tikv }: PlaygroundFlags): void {
   if (json === true) {
-    const lines: object[] = parts.map(({ plan: { role, name, port, statusPort, directory }, pid }) => ({
+    const lines = parts.map(({ plan: { role, name, port, statusPort, directory }, pid }) => ({
       role,
       host: HOST,
       port,
@@ -177,8 +175,7 @@ function announce(parts: readonly Part[], { dataDir, json, tls, tikv }: Playgrou
       statusPort,
       dataDir: directory,
     }));
-    lines.push({ ready: true });
-    process.stdout.write(lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
+    printReady(lines);
     return;
   }
   const rows = parts.map(({ plan: { role, name, port, statusPort, tikv: node }, pid }) => {
@@ -204,12 +201,7 @@ export class Playground {
 
   constructor(flags: PlaygroundFlags) {
     this.#flags = flags;
-    const { config, logLevel } = flags;
-    const common = [
-      ...(config === undefined ? [] : ['--config', config]),
-      ...(logLevel === undefined ? [] : ['--log-level', logLevel]),
-    ];
-    this.#group = new ProcessGroup({ common, onEnd: (plan, ending) => this.#ended(plan, ending) });
+    this.#group = new ProcessGroup(flags, (plan, ending) => this.#ended(plan, ending));
     this.#failure = new Promise((resolve) => {
       this.#failed = () => resolve(false);
     });

@@ -3,25 +3,24 @@
  * role is stopped before the roles that it depends on.
  */
 
+import { Part, type ChildFlags } from './part.ts';
 import type { PlannedProcess, PlaygroundRole } from './layout.ts';
-import { Part } from './part.ts';
 
 /** Clients are stopped before the processes that serve them. */
 const ENDING_ORDER: readonly PlaygroundRole[] = ['sql', 'columnar', 'binlog', 'store', 'pd', 'node'];
 
-export interface ProcessGroupOptions {
-  /** Additional command-line arguments for every process. */
-  readonly common: readonly string[];
-  /** Called when a process exits unexpectedly. */
-  readonly onEnd: (plan: PlannedProcess, ending: string) => void;
-}
-
 export class ProcessGroup {
-  readonly #options: ProcessGroupOptions;
+  readonly #flags: ChildFlags;
+  readonly #onEnd: (part: Part, ending: string) => void;
   readonly #parts = new Set<Part>();
 
-  constructor(options: ProcessGroupOptions) {
-    this.#options = options;
+  /** `onEnd` is called when a process exits unexpectedly. */
+  constructor(flags: ChildFlags, onEnd: (plan: PlannedProcess, ending: string) => void) {
+    this.#flags = flags;
+    this.#onEnd = (part, ending) => {
+      this.#parts.delete(part);
+      onEnd(part.plan, ending);
+    };
   }
 
   get parts(): readonly Part[] {
@@ -30,17 +29,7 @@ export class ProcessGroup {
 
   /** Starts the processes in parallel. Returns false if one fails to start. */
   async start(planned: readonly PlannedProcess[]): Promise<boolean> {
-    const { common, onEnd } = this.#options;
-    const parts = planned.map(
-      (one) =>
-        new Part(one, {
-          common,
-          onEnd: (part, ending) => {
-            this.#parts.delete(part);
-            onEnd(part.plan, ending);
-          },
-        }),
-    );
+    const parts = planned.map((one) => new Part(one, this.#flags, this.#onEnd));
     for (const part of parts) this.#parts.add(part);
     const ready = await Promise.all(parts.map((part) => part.isReady()));
     return !ready.includes(false);

@@ -3,46 +3,25 @@
  * replicas and CDC tools. If there are several nodes, they write identical files.
  */
 
-import {
-  ConfigError,
-  type Env,
-  hasFeature,
-  type Logger,
-  type MemoryBudget,
-  Metrics,
-  Opened,
-} from '../../base/index.ts';
+import { connectCluster, type ClusterConnection } from './connect-cluster.ts';
+import { type ProcessParts, type RunningRole } from '../run-role.ts';
+import { ConfigError, hasFeature, Metrics, type Opened } from '../../base/index.ts';
 import { type BinlogNode, type OtherWriters, openBinlogNode } from '../../binlog/index.ts';
 import { addBinlogService, announceNode, RemoteLog, startStatusNotices } from '../../binlog/remote/index.ts';
-import { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { ClockSkew, readActiveVersion, serverUuid as readServerUuid } from '../../sql/index.ts';
-import {
-  type ChangeFeed,
-  type ClusterStorage,
-  GARBAGE_COLLECTION,
-  openClusterStorage,
-  type Storage,
-  untilServed,
-} from '../../tikv-lite/index.ts';
-import { GrpcStoreClient, openGrpcFeed } from '../../tikv-lite/server/index.ts';
-import { registerBinlogMetrics } from '../binlog.ts';
+import { type Storage, untilServed } from '../../tikv-lite/index.ts';
+import { registerBinlogMetrics } from '../status/binlog-metrics.ts';
 import { watchClock } from '../clock-watch.ts';
-import { addressText, lockDirectory, pdEndpoints } from '../cluster-options.ts';
-import type { Config } from '../config.ts';
-import type { RunningRole } from '../run-role.ts';
+import { addressText, lockDirectory } from '../cluster-options.ts';
 import type { StatusSource } from '../status/status-server.ts';
 import { BinlogMembers } from './binlog-members.ts';
-import { detectTikv } from './detect-tikv.ts';
 import { RoleServer } from './role-server.ts';
 
 /** The shutdown timeout. The files are safe even without a graceful shutdown. */
 const CLOSE_MS = 10_000;
 
-export interface BinlogPlace {
+export interface BinlogPlace extends ClusterConnection {
   readonly directory: string;
-  readonly pd: GrpcPdClient;
-  readonly storage: ClusterStorage;
-  readonly feed: ChangeFeed;
 }
 
 /** Opens a binlog node and adds its service to `server`. `announceBinlog` must follow once the server listens. */
@@ -55,9 +34,7 @@ export async function openBinlogPart(server: RoleServer, place: BinlogPlace, ope
   const members = new BinlogMembers(links);
   const except = (): string => server.reachedAt;
   const others: OtherWriters = {
-    log: opened.add(new RemoteLog({ ...links, clusterId: pd.clusterId, serverUuid, except, isPassive: true }), (it) =>
-      it.close(),
-    ),
+    log: opened.add(new RemoteLog({ ...links, clusterId: pd.clusterId, serverUuid, except, isPassive: true })),
     areExpected: async () => (await members.addresses()).some((address) => address !== server.reachedAt),
   };
   const node = await openBinlogNode({ env, logger: log, directory, storage, feed, others }, opened);
@@ -76,12 +53,12 @@ export async function announceBinlog(
   const members = new BinlogMembers({ ...links, pd, storage });
   await announceNode(storage, reachedAt, true);
   opened.add(reachedAt, (it) => announceNode(storage, it, false));
-  opened.add(members.hold(reachedAt, node), (it) => it.close());
-  opened.add(startStatusNotices(node, storage, links.timers), (it) => it.close());
-  opened.add(members.renewFormat(), (it) => it.close());
+  opened.add(members.hold(reachedAt, node));
+  opened.add(startStatusNotices(node, storage, links.timers));
+  opened.add(members.renewFormat());
   const metrics = new Metrics();
   const skew = new ClockSkew(links.clock, storage);
-  opened.add(watchClock({ ...links, metrics, skew, sample: () => skew.sample() }), (it) => it.close());
+  opened.add(watchClock({ ...links, metrics, skew, sample: () => skew.sample() }));
   registerBinlogMetrics(metrics, skew, node);
   const health = async (): Promise<void> => void (await node.status());
   const role = { role: 'Binlog node', metrics, status: () => ({ binlog: node.written.file }), health };
@@ -89,46 +66,18 @@ export async function announceBinlog(
 }
 
 /** Starts the node, waiting for as long as the cluster is unreachable. Rejects if a step fails. */
-export async function openBinlogRole(
-  env: Env,
-  config: Config,
-  log: Logger,
-  memory: MemoryBudget,
-): Promise<RunningRole> {
+export async function openBinlogRole(parts: ProcessParts, opened: Opened): Promise<RunningRole> {
+  const { env, config } = parts;
   const { binlog: settings } = config;
-  const opened = new Opened();
-  try {
-    const { clock, timers, random, disk } = env;
-    opened.add(await lockDirectory(disk, settings['data-dir']), (lock) => lock.release());
-    const server = await RoleServer.open({ env, config, log, memory }, settings, opened);
-    const pd = await GrpcPdClient.connect({ ...server.links, endpoints: pdEndpoints(config) });
-    server.cluster = opened.add(pd, (it) => it.close());
-    const links = { ...server.links, pd };
-    const isTikv = await detectTikv({ ...links, random });
-    const stores = opened.add(new GrpcStoreClient(links), (it) => it.close());
-    const storage = opened.add(
-      openClusterStorage({ pd, stores, isTikv, clock, timers, random, gc: GARBAGE_COLLECTION }),
-      (it) => it.close(),
-    );
-    await untilServed({ storage, timers, logger: log });
-    const place = { directory: settings['data-dir'], pd, storage, feed: openGrpcFeed({ ...links, storage }) };
-    const node = await openBinlogPart(server, place, opened);
-    const address = await server.listen(opened);
-    const status = await server.openStatus(await announceBinlog(server, node, place, opened), opened);
-    return {
-      listeners: [
-        { role: 'binlog', address },
-        { role: 'status', address: status.address },
-      ],
-      greeting: `The binary log is ready on ${addressText(address)}: replicas connect to any SQL gateway`,
-      settle: status.settle,
-      close: () => opened.close(),
-      closesWithinMs: CLOSE_MS,
-    };
-  } catch (error) {
-    await opened.close();
-    throw error;
-  }
+  opened.add(await lockDirectory(env.disk, settings['data-dir']), (lock) => lock.release());
+  const server = await RoleServer.open(parts, settings, opened);
+  const place = { directory: settings['data-dir'], ...(await connectCluster(server, opened)) };
+  await untilServed({ ...server.links, storage: place.storage });
+  const node = await openBinlogPart(server, place, opened);
+  const address = await server.listen(opened);
+  const greeting = `The binary log is ready on ${addressText(address)}: replicas connect to any SQL gateway`;
+  const source = await announceBinlog(server, node, place, opened);
+  return { ...(await server.serve('binlog', source, greeting, opened)), closesWithinMs: CLOSE_MS };
 }
 
 /**

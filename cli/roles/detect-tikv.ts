@@ -1,7 +1,7 @@
 /** The first step of a gateway, binlog node or columnar node: detects TiKV, and checks that Shoal can use the cluster. */
 
 import { ConfigError, type Env, type Logger, pause } from '../../base/index.ts';
-import { debugpb, GrpcChannel, kvrpcpb, RpcError, type RpcSecurity } from '../../base/rpc/index.ts';
+import { debugpb, callOnce, kvrpcpb, RpcError, type RpcSecurity } from '../../base/rpc/index.ts';
 import { PdError } from '../../pd/index.ts';
 import type { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { hasShoalData, hasTidbData } from '../../sql/index.ts';
@@ -21,17 +21,15 @@ export interface ClusterLinks extends Pick<Env, 'clock' | 'timers' | 'random'> {
 }
 
 async function apiVersionAt(address: string, { clock, security }: ClusterLinks): Promise<kvrpcpb.APIVersion> {
-  const channel = new GrpcChannel({ address, clock, security });
-  try {
-    return (await channel.client(debugpb.DebugDefinition).getStoreInfo({}, { timeoutMs: TIMEOUT_MS })).apiVersion;
-  } finally {
-    channel.close();
-  }
+  const info = await callOnce({ address, clock, security }, debugpb.DebugDefinition, (store) =>
+    store.getStoreInfo({}, { timeoutMs: TIMEOUT_MS }),
+  );
+  return info.apiVersion;
 }
 
 /** Returns the first API version other than V1 among the stores that respond. Waits until one does. */
 async function apiVersionOf(links: ClusterLinks): Promise<kvrpcpb.APIVersion> {
-  for (let isTold = false; ; isTold = true) {
+  for (let hasWarned = false; ; hasWarned = true) {
     const stores = await links.pd.getAllStores().catch((error: unknown) => {
       if (error instanceof PdError) return [];
       throw error;
@@ -44,7 +42,7 @@ async function apiVersionOf(links: ClusterLinks): Promise<kvrpcpb.APIVersion> {
       return result.reason.code === 'unimplemented' ? [V1] : [];
     });
     if (versions.length > 0) return versions.find((version) => version !== V1) ?? V1;
-    if (!isTold) links.logger.warn('no store is responding yet; waiting for one');
+    if (!hasWarned) links.logger.warn('no store is responding yet; waiting for one');
     await pause(links.timers, RETRY_MS);
   }
 }

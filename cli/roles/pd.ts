@@ -1,16 +1,7 @@
 /** `shoal pd`: runs one member of the placement driver (PD) as a separate process. */
 
-import {
-  ConfigError,
-  type Env,
-  type Logger,
-  type MemoryBudget,
-  Metrics,
-  MIN_KEY,
-  Opened,
-  pause,
-} from '../../base/index.ts';
-import type { RpcSecurity } from '../../base/rpc/index.ts';
+import { type ProcessParts, type RunningRole } from '../run-role.ts';
+import { ConfigError, type Env, Metrics, MIN_KEY, type Opened, pause } from '../../base/index.ts';
 import { type ClusterHealth, type PlacementDriver, REGION_FAULTS, STORE_CONDITIONS } from '../../pd/index.ts';
 import {
   addReplicatedService,
@@ -27,9 +18,7 @@ import {
   verifyMemberDirectory,
 } from '../../pd/rpc/index.ts';
 import { addressText, lockDirectory, lockInKernel } from '../cluster-options.ts';
-import type { Config } from '../config.ts';
 import { addAdmissionService } from '../node/admission.ts';
-import type { RunningRole } from '../run-role.ts';
 import { scheduleOf } from '../schedule-options.ts';
 import { registerHealthMetric } from '../status/health-metric.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
@@ -135,14 +124,8 @@ function registerHealthMetrics(metrics: Metrics, member: ReplicatedPd): void {
 }
 
 /** Decides whether this member bootstraps, joins or rebuilds a cluster. Throws ConfigError for conflicting settings. */
-function beginningOf(
-  env: Env,
-  pd: Config['pd'],
-  address: string,
-  security: RpcSecurity | undefined,
-  logger: Logger,
-): ReplicatedPdOptions['beginning'] {
-  const { name, join: endpoints, 'initial-cluster': group, 'recover-from': stores } = pd;
+function beginningOf({ process: { env, config }, links, reachedAt: address }: RoleServer): PdPlace['beginning'] {
+  const { name, join: endpoints, 'initial-cluster': group, 'recover-from': stores } = config.pd;
   if (stores.length > 0) {
     if (endpoints.length > 0 || group !== '')
       throw new ConfigError(
@@ -151,7 +134,7 @@ function beginningOf(
     // A fresh member id keeps the lost members from recognizing this one if they come back.
     const self = { memberId: newMemberId(env.random), name, address };
     const rebuild = async (known: ReadonlyMap<string, string>): Promise<ReadonlyMap<string, string>> =>
-      rebuiltMap(known, await askStores(stores, { clock: env.clock, timers: env.timers, security, logger }));
+      rebuiltMap(known, await askStores(stores, links));
     return { kind: 'rebuild', self, source: stores.join(','), rebuild };
   }
   if (endpoints.length > 0) {
@@ -159,8 +142,7 @@ function beginningOf(
       throw new ConfigError(
         'pd: set either initial-cluster (for a new cluster) or join (for an existing one), not both',
       );
-    const { clock, timers } = env;
-    return { kind: 'join', join: () => joinGroup({ endpoints, name, address, clock, timers, security, logger }) };
+    return { kind: 'join', join: () => joinGroup({ endpoints, name, address, ...links }) };
   }
   const members = parseInitialCluster(group === '' ? `${name}=${address}` : group);
   const self = members.find((member) => member.name === name);
@@ -172,7 +154,7 @@ function beginningOf(
     isKnownMember(
       one,
       members.filter((member) => member !== one),
-      { clock: env.clock, security },
+      links,
     );
   return { kind: 'group', members, isKnown };
 }
@@ -188,13 +170,12 @@ export async function openPdPart(server: RoleServer, place: PdPlace, opened: Ope
   opened.add(await lockInKernel(env, directory), (lock) => lock.release());
   const clusterId = (): bigint => server.cluster?.clusterId ?? 0n;
   const connect: ReplicatedPdOptions['connect'] = (addressOf) =>
-    opened.add(new GrpcMemberTransport({ ...links, address: reachedAt, addressOf, clusterId }), (it) => it.close());
+    opened.add(new GrpcMemberTransport({ ...links, address: reachedAt, addressOf, clusterId }));
   const member = opened.add(
     await ReplicatedPd.open({ ...place, env, connect, logger: log, schedule: scheduleOf(config) }),
-    (it) => it.close(),
   );
   server.cluster ??= member;
-  opened.add(addReplicatedService(server.grpc, member, links), (it) => it.close());
+  opened.add(addReplicatedService(server.grpc, member, links));
   addAdmissionService(server.grpc, member, links);
   const health = async (): Promise<void> => {
     if (member.leader === undefined) throw new Error('PD has no leader');
@@ -205,35 +186,21 @@ export async function openPdPart(server: RoleServer, place: PdPlace, opened: Ope
   return { member, source: server.report({ ...role, type: 'pd', tables: ['pd'] }, opened) };
 }
 
-/** Starts the member. On failure (DiskError, ConfigError or a listen error), closes everything and rejects. */
-export async function openPdRole(env: Env, config: Config, log: Logger, memory: MemoryBudget): Promise<RunningRole> {
-  const opened = new Opened();
-  try {
-    const server = await RoleServer.open({ env, config, log, memory }, config.pd, opened);
-    const { name, 'data-dir': directory } = config.pd;
-    const beginning = beginningOf(env, config.pd, server.reachedAt, server.security, log);
-    const { member, source } = await openPdPart(server, { name, directory, beginning }, opened);
-    const address = await server.listen(opened);
-    member.reachableAt(server.reachedAt);
-    const status = await server.openStatus(source, opened);
-    await untilLeadingAlone(env, member);
-    return {
-      listeners: [
-        { role: 'pd', address },
-        { role: 'status', address: status.address },
-      ],
-      greeting: `The placement driver is ready: give stores and gateways --pd ${addressText(address)}`,
-      settle: status.settle,
-      close: async () => {
-        // Transfer leadership while the connections to the other members are still open.
-        await member.handOver();
-        await opened.close();
-      },
-    };
-  } catch (error) {
-    await opened.close();
-    throw error;
-  }
+/** Starts the member. Rejects with DiskError, ConfigError or a listen error. */
+export async function openPdRole(parts: ProcessParts, opened: Opened): Promise<RunningRole> {
+  const { env, config } = parts;
+  const server = await RoleServer.open(parts, config.pd, opened);
+  const { name, 'data-dir': directory } = config.pd;
+  const beginning = beginningOf(server);
+  const { member, source } = await openPdPart(server, { name, directory, beginning }, opened);
+  const address = await server.listen(opened);
+  member.reachableAt(server.reachedAt);
+  const greeting = `The placement driver is ready: give stores and gateways --pd ${addressText(address)}`;
+  const running = await server.serve('pd', source, greeting, opened);
+  await untilLeadingAlone(env, member);
+  // Transfer leadership while the connections to the other members are still open.
+  opened.add(member, (it) => it.handOver());
+  return running;
 }
 
 /**

@@ -3,32 +3,25 @@
  * reports on them. A separate role has one to itself, and a node runs PD, the store and the binlog on the same one.
  */
 
-import type { Address, Env, Logger, MemoryBudget, Opened } from '../../base/index.ts';
+import { type ProcessParts, type RunningRole } from '../run-role.ts';
+import type { Address, Env, Logger, Opened } from '../../base/index.ts';
 import { GrpcServer, IdentityGuard, type RpcSecurity } from '../../base/rpc/index.ts';
 import type { Topics } from '../../dashboard/index.ts';
 import type { StoreNode } from '../../tikv-lite/index.ts';
 import { INTERNAL_METHODS } from '../../tikv-lite/server/index.ts';
 import { openSecurity } from '../certificates/cluster-security.ts';
 import { checkExposure, type TlsStatus } from '../certificates/exposure.ts';
-import { advertised, parseAddress, statusAddressOf } from '../cluster-options.ts';
-import type { Config } from '../config.ts';
+import { advertised, parseAddress, addressText } from '../cluster-options.ts';
 import { addMemberService } from '../members/member-service.ts';
 import type { OwnMember } from '../members/own-report.ts';
 import { healthFailure } from '../status/health-check.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
 import { MetricHistory } from '../status/metric-history.ts';
 import { registerCertificates, registerDisk, registerMemory } from '../status/process-metrics.ts';
-import { type StatusServer, type StatusSource, startStatusServer } from '../status/status-server.ts';
+import { type StatusSource, startStatusServer } from '../status/status-server.ts';
 
 /** A report does not wait longer for the health check, so that the process still counts as responding. */
 const REPORT_LIMIT_MS = 500;
-
-export interface ProcessParts {
-  readonly env: Env;
-  readonly config: Config;
-  readonly log: Logger;
-  readonly memory: MemoryBudget;
-}
 
 export interface RoleServerSettings {
   readonly addr: string;
@@ -88,9 +81,10 @@ export class RoleServer {
     return advertised(this.#settings['advertise-addr'], this.#address);
   }
 
+  /** Empty if the port is chosen at startup. */
   get statusAddress(): string {
     const { gatewayHost: host = this.#address.host, 'status-port': port } = this.#settings;
-    return statusAddressOf({ host, port }, port);
+    return port === 0 ? '' : addressText({ host, port });
   }
 
   /** The options that every client of another process takes. */
@@ -100,7 +94,7 @@ export class RoleServer {
   }
 
   async listen(opened: Opened): Promise<Address> {
-    this.#address = await opened.add(this.grpc, (it) => it.close()).listen(this.#address);
+    this.#address = await opened.add(this.grpc).listen(this.#address);
     return this.#address;
   }
 
@@ -114,7 +108,7 @@ export class RoleServer {
     registerCertificates(metrics, { cluster: security && (() => security.certificates.cert) });
     exportMetric(metrics, 'shoal_foreign_cluster_requests', () => this.#guard.foreignRequests);
     const sharesProcess = this.#settings.gatewayHost !== undefined;
-    const history = opened.add(new MetricHistory(env, { sharesProcess }), (it) => it.close());
+    const history = opened.add(new MetricHistory(env, { sharesProcess }));
     history.start(metrics, () => healthFailure(role, REPORT_LIMIT_MS, () => undefined));
     const tables = [...role.tables, 'limits', 'security', 'log'] as const;
     const topics: Topics = { metrics: (sinceMs) => history.report(sinceMs), ...role.topics };
@@ -123,11 +117,16 @@ export class RoleServer {
     return role;
   }
 
-  /** Opens the HTTP status port of a process that has only this role. */
-  async openStatus(source: StatusSource, opened: Opened): Promise<StatusServer> {
+  /** Opens the HTTP status port of a process that has only this role. Closing the result closes `opened`. */
+  async serve(role: string, source: StatusSource, greeting: string, opened: Opened): Promise<RunningRole> {
     source.metrics.collectProcessMetrics();
     const address = { host: this.#address.host, port: this.#settings['status-port'] };
     const status: StatusSource['status'] = () => ({ ...source.status(), ...this.tlsStatus });
-    return opened.add(await startStatusServer(address, { ...source, status }), (it) => it.close());
+    const server = opened.add(await startStatusServer(address, { ...source, status }));
+    const listeners = [
+      { role, address: this.#address },
+      { role: 'status', address: server.address },
+    ];
+    return { listeners, greeting, settle: server.settle, close: () => opened.close() };
   }
 }

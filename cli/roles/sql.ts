@@ -1,24 +1,15 @@
 /** `shoal sql`: a stateless MySQL gateway for a cluster. Any number of gateways can run at the same time. */
 
-import type { GcHold } from '../../backup/index.ts';
+import { type ProcessParts, type RunningRole } from '../run-role.ts';
 import { barrierHold } from '../../backup/index.ts';
-import {
-  type Env,
-  type Logger,
-  type MemoryBudget,
-  type Metrics,
-  Opened,
-  type ProcessVersion,
-  type StoreId,
-} from '../../base/index.ts';
+import { type Metrics, type Opened, type StoreId } from '../../base/index.ts';
 import type { RpcSecurity } from '../../base/rpc/index.ts';
 import { RemoteLog } from '../../binlog/remote/index.ts';
 import { GrpcPdClient, TikvPdApi } from '../../pd/rpc/index.ts';
-import { type ClusterMembers, serverUuid, withColumnarNodeList } from '../../sql/index.ts';
+import { serverUuid, withColumnarNodeList } from '../../sql/index.ts';
 import {
   type ChangeFeed,
   type ClusterStorage,
-  type ClusterView,
   clusterViewOf,
   GARBAGE_COLLECTION,
   openClusterStorage,
@@ -31,15 +22,11 @@ import { openSecurity } from '../certificates/cluster-security.ts';
 import { checkExposure, type TlsStatus } from '../certificates/exposure.ts';
 import { parseAddress, pdEndpoints } from '../cluster-options.ts';
 import { GrpcNodeLinks, programText } from '../columnar/grpc-links.ts';
-import type { Config } from '../config.ts';
 import { clusterMembers } from '../members/member-service.ts';
-import type { OwnMember } from '../members/own-report.ts';
-import type { RunningRole } from '../run-role.ts';
-import { type ColumnarNodesLink, openSqlFrontEnd, type SqlFrontEndOptions } from '../sql-front-end.ts';
+import { openSqlFrontEnd, type SqlFrontEndOptions } from '../sql-front-end.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
 import { BinlogMembers } from './binlog-members.ts';
 import { detectTikv } from './detect-tikv.ts';
-import type { ProcessParts } from './role-server.ts';
 
 /** The time allowed after draining for a gateway to deregister from the cluster. */
 const GOODBYE_MS = 5000;
@@ -55,17 +42,11 @@ export interface GatewayLinks {
 }
 
 /** The clients through which a gateway uses its cluster. */
-export interface GatewayClients {
+export interface GatewayClients
+  extends Omit<SqlFrontEndOptions, 'isShared' | 'registerMetrics' | 'checkHealth' | 'status'> {
   readonly stores: GrpcStoreClient;
   readonly storage: ClusterStorage;
-  readonly cluster: ClusterView;
   readonly feed: ChangeFeed;
-  readonly garbage: GcHold;
-  readonly binlog: RemoteLog | undefined;
-  readonly binlogVersions: () => Promise<readonly ProcessVersion[]>;
-  readonly members: (own: () => OwnMember) => ClusterMembers;
-  readonly columnarNodes: ColumnarNodesLink;
-  readonly clusterCertificate: (() => Uint8Array) | undefined;
   readonly tlsStatus: TlsStatus;
 }
 
@@ -76,10 +57,9 @@ export async function openGatewayClients(
   opened: Opened,
 ): Promise<GatewayClients> {
   const { clock, timers, random, tracer } = env;
-  const stores = opened.add(new GrpcStoreClient({ pd, clock, timers, security, logger: log, tracer }), (it) =>
-    it.close(),
-  );
-  const isTikv = ownStore === undefined && (await detectTikv({ pd, clock, timers, random, security, logger: log }));
+  const links = { pd, clock, timers, security, logger: log };
+  const stores = opened.add(new GrpcStoreClient({ ...links, tracer }));
+  const isTikv = ownStore === undefined && (await detectTikv({ ...links, random }));
   if (isTikv) log.info('the stores are TiKV');
   const storage = opened.add(
     openClusterStorage({
@@ -94,26 +74,15 @@ export async function openGatewayClients(
       gc: GARBAGE_COLLECTION,
       zone: config.server.labels['zone'],
     }),
-    (it) => it.close(),
   );
   await untilServed({ storage, timers, logger: log });
   const binlog =
     config.binlog.mode === 'off'
       ? undefined
       : opened.add(
-          new RemoteLog({
-            clusterId: pd.clusterId,
-            storage,
-            clock,
-            timers,
-            security,
-            logger: log,
-            serverUuid: await serverUuid(storage, random),
-          }),
-          (it) => it.close(),
+          new RemoteLog({ ...links, clusterId: pd.clusterId, storage, serverUuid: await serverUuid(storage, random) }),
         );
-  const feed = openGrpcFeed({ pd, clock, timers, security, logger: log, storage, ownStore });
-  const links = { pd, endpoints, storage, clock, timers, security, logger: log };
+  const feed = openGrpcFeed({ ...links, storage, ownStore });
   const garbage = barrierHold(pd, Buffer.from(random.bytes(4)).toString('hex'));
   return {
     stores,
@@ -124,8 +93,8 @@ export async function openGatewayClients(
     feed,
     garbage,
     binlog,
-    binlogVersions: () => new BinlogMembers({ pd, storage, timers, logger: log }).versions(),
-    members: (own) => clusterMembers(links, own),
+    binlogVersions: () => new BinlogMembers({ ...links, storage }).versions(),
+    members: (own) => clusterMembers({ ...links, endpoints, storage }, own),
     columnarNodes: {
       driver: withColumnarNodeList(pd, storage),
       links: new GrpcNodeLinks({ clusterId: pd.clusterId, clock, security }),
@@ -167,15 +136,15 @@ function registerStoreMetrics(metrics: Metrics, stores: GrpcStoreClient, storage
 
 /** Opens the SQL layer and its ports. A node adds its other roles with `more`. Closing the result closes `opened`. */
 export async function openGateway(
-  { env, config, log, memory }: ProcessParts,
+  parts: ProcessParts,
   { stores, tlsStatus, ...below }: GatewayClients,
   more: Partial<SqlFrontEndOptions>,
   opened: Opened,
 ): Promise<RunningRole> {
-  const frontEnd = await openSqlFrontEnd(env, config, log, opened, {
+  const { config } = parts;
+  const frontEnd = await openSqlFrontEnd(parts, opened, {
     ...below,
     ...more,
-    memory,
     isShared: true,
     registerMetrics: (metrics, timestamps) => {
       registerStoreMetrics(metrics, stores, below.storage);
@@ -194,22 +163,16 @@ export async function openGateway(
 }
 
 /** Starts the gateway, waiting for as long as the cluster is unreachable. Rejects if a step fails. */
-export async function openSqlRole(env: Env, config: Config, log: Logger, memory: MemoryBudget): Promise<RunningRole> {
-  const opened = new Opened();
-  try {
-    await env.disk.makeDirectory(config.server['data-dir']);
-    const security = await openSecurity(env, config, log, opened);
-    const endpoints = pdEndpoints(config);
-    const hosts = endpoints.map((address) => parseAddress(address).host);
-    const tlsStatus = checkExposure({ hasTls: security !== undefined, verb: 'connects to', hosts }, log);
-    const { clock, timers } = env;
-    const pd = await GrpcPdClient.connect({ endpoints, clock, timers, security, logger: log });
-    opened.add(pd, (it) => it.close());
-    const parts = { env, config, log, memory };
-    const clients = await openGatewayClients(parts, { pd, endpoints, security, tlsStatus }, opened);
-    return await openGateway(parts, clients, {}, opened);
-  } catch (error) {
-    await opened.close();
-    throw error;
-  }
+export async function openSqlRole(parts: ProcessParts, opened: Opened): Promise<RunningRole> {
+  const { env, config, log } = parts;
+  await env.disk.makeDirectory(config.server['data-dir']);
+  const security = await openSecurity(env, config, log, opened);
+  const endpoints = pdEndpoints(config);
+  const hosts = endpoints.map((address) => parseAddress(address).host);
+  const tlsStatus = checkExposure({ hasTls: security !== undefined, verb: 'connects to', hosts }, log);
+  const { clock, timers } = env;
+  const pd = await GrpcPdClient.connect({ endpoints, clock, timers, security, logger: log });
+  opened.add(pd);
+  const clients = await openGatewayClients(parts, { pd, endpoints, security, tlsStatus }, opened);
+  return await openGateway(parts, clients, {}, opened);
 }

@@ -1,6 +1,7 @@
 /** `shoal store`: runs one storage node of a cluster as a separate process. */
 
-import { ConfigError, type Env, type Logger, type MemoryBudget, Metrics, Opened } from '../../base/index.ts';
+import { type ProcessParts, type RunningRole } from '../run-role.ts';
+import { ConfigError, Metrics, type Opened } from '../../base/index.ts';
 import { HeatHistory } from '../../dashboard/index.ts';
 import { GrpcPdClient, type GrpcPdClientOptions } from '../../pd/rpc/index.ts';
 import {
@@ -20,8 +21,6 @@ import {
   GrpcStoreTransport,
 } from '../../tikv-lite/server/index.ts';
 import { addressText, parseAddress, pdEndpoints } from '../cluster-options.ts';
-import type { Config } from '../config.ts';
-import type { RunningRole } from '../run-role.ts';
 import { splitLimitsOf } from '../schedule-options.ts';
 import { LeaderChanges } from '../status/leader-changes.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
@@ -85,23 +84,23 @@ export async function openStorePart(server: RoleServer, place: StorePlace, opene
   // is down.
   const identity = await readStoreIdentity(env.disk, place.directory);
   const clusterId = identity === undefined ? place.clusterId : BigInt(identity.clusterId);
-  const pd = opened.add(await GrpcPdClient.connect({ ...server.links, ...place, clusterId }), (it) => it.close());
+  const pd = opened.add(await GrpcPdClient.connect({ ...server.links, ...place, clusterId }));
   const links = { ...server.links, pd };
   let expel: (reason: string) => void = () => undefined;
   const expelled = new Promise<string>((resolve) => {
     expel = resolve;
   });
   const heat = new HeatHistory(env.clock);
-  const leaderChanges = opened.add(new LeaderChanges(env.timers, log), (it) => it.close());
+  const leaderChanges = opened.add(new LeaderChanges(env.timers, log));
   const node = await openStoreNode(env, {
     expelled: (reason) =>
       expel(`${reason.message}: the store was removed while it was offline, so its data is obsolete`),
     directory: place.directory,
     claimed: place.claimed,
     pd,
-    transport: opened.add(new GrpcStoreTransport(links), (it) => it.close()),
-    deadlocks: opened.add(new GrpcDeadlockClient(links), (it) => it.close()),
-    leaderChecks: opened.add(new GrpcLeaderCheckClient(links), (it) => it.close()),
+    transport: opened.add(new GrpcStoreTransport(links)),
+    deadlocks: opened.add(new GrpcDeadlockClient(links)),
+    leaderChecks: opened.add(new GrpcLeaderCheckClient(links)),
     address: server.reachedAt,
     statusAddress: server.statusAddress,
     labels: Object.entries(settings.labels).map(([key, value]) => ({ key, value })),
@@ -115,7 +114,7 @@ export async function openStorePart(server: RoleServer, place: StorePlace, opene
     observers: [leaderChanges],
     logger: log,
   });
-  opened.add(node, (it) => it.close());
+  opened.add(node);
   measureStoreMemory(memory, node.store);
   addStoreServices(server, node, pd);
   const health = async (): Promise<void> => {
@@ -127,33 +126,18 @@ export async function openStorePart(server: RoleServer, place: StorePlace, opene
 }
 
 /** Starts the store and resolves once it is registered with PD. Rejects if a step fails. */
-export async function openStoreRole(env: Env, config: Config, log: Logger, memory: MemoryBudget): Promise<RunningRole> {
+export async function openStoreRole(parts: ProcessParts, opened: Opened): Promise<RunningRole> {
+  const { config } = parts;
   const { store: settings } = config;
   if (parseAddress(settings.addr).port === 0)
     throw new ConfigError('store.addr: the port cannot be 0, because the store registers this address with PD');
-  const opened = new Opened();
-  try {
-    const server = await RoleServer.open({ env, config, log, memory }, settings, opened);
-    const place = { directory: settings['data-dir'], endpoints: pdEndpoints(config) };
-    const { node, source, expelled } = await openStorePart(server, place, opened);
-    const address = await server.listen(opened);
-    await node.registered;
-    const status = await server.openStatus(source, opened);
-    return {
-      listeners: [
-        { role: 'store', address },
-        { role: 'status', address: status.address },
-      ],
-      greeting: `Store ${node.storeId} is ready on ${addressText(address)}`,
-      settle: status.settle,
-      expelled,
-      close: async () => {
-        await node.handOver();
-        await opened.close();
-      },
-    };
-  } catch (error) {
-    await opened.close();
-    throw error;
-  }
+  const server = await RoleServer.open(parts, settings, opened);
+  const place = { directory: settings['data-dir'], endpoints: pdEndpoints(config) };
+  const { node, source, expelled } = await openStorePart(server, place, opened);
+  const address = await server.listen(opened);
+  await node.registered;
+  const greeting = `Store ${node.storeId} is ready on ${addressText(address)}`;
+  const running = await server.serve('store', source, greeting, opened);
+  opened.add(node, (it) => it.handOver());
+  return { ...running, expelled };
 }

@@ -6,31 +6,34 @@
  * subdirectories.
  */
 
+import {
+  HOST,
+  PORTS,
+  PORT_RANGES,
+  STATUS_OFFSET,
+  nameOf,
+  type PlannedProcess,
+  type PlaygroundRole,
+} from '../playground/layout.ts';
+import { type ChildFlags } from '../playground/part.ts';
+import { printReady, untilStopped } from '../run-role.ts';
 import { join } from 'node:path';
 import { ConfigError, createLogger, DiskError, realEnv } from '../../base/index.ts';
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
 import type { Config } from '../config.ts';
 import { waysToConnect } from '../greeting.ts';
 import { withSharedBudget } from '../memory-settings.ts';
-import { HOST, nameOf, type PlannedProcess, type PlaygroundRole } from '../playground/layout.ts';
 import { ProcessGroup } from '../playground/process-group.ts';
-import { untilStopped } from '../run-role.ts';
 import { noteStores, storesIn } from './store-count.ts';
 
-export interface SeveralStoresFlags {
+export interface SeveralStoresFlags extends ChildFlags {
   readonly stores: number;
-  readonly config?: string;
-  readonly logLevel?: string;
   readonly json?: boolean;
   readonly endWithInput?: boolean;
 }
 
 type SeparateRole = Exclude<PlaygroundRole, 'node'>;
 
-/** Port offsets from the SQL port, the same as in a playground. */
-const OFFSETS: Readonly<Record<SeparateRole, number>> = { sql: 0, pd: 10, store: 20, binlog: 40, columnar: 45 };
-const STATUS_OFFSET = 50;
-const PORTS = 100;
 const MAX_PORT = 65_535;
 
 function layOut(config: Config, stores: number): readonly PlannedProcess[] {
@@ -43,16 +46,16 @@ function layOut(config: Config, stores: number): readonly PlannedProcess[] {
     throw new ConfigError(
       `--status-port ${front}: with several stores, the ${PORTS} ports starting at ${base} are reserved`,
     );
-  const driver = `${HOST}:${base + OFFSETS.pd}`;
+  const pd = `${HOST}:${base + PORT_RANGES.pd.offset}`;
   const plan = (role: SeparateRole, number: number, own: string, words: readonly string[]): PlannedProcess => {
-    const port = base + OFFSETS[role] + number - 1;
+    const port = base + PORT_RANGES[role].offset + number - 1;
     const isFront = role === 'sql' && number === 1;
     const statusPort = isFront ? front : port + STATUS_OFFSET;
     const listen = role === 'sql' ? ['--host', server.host, '--sql-port', String(port)] : ['--addr', `${HOST}:${port}`];
     const common = ['--data-dir', own, '--status-port', String(statusPort)];
     // The other gateways must not take the socket from a configuration file or the environment.
     const socket = role === 'sql' ? ['--socket', isFront ? server.socket : ''] : [];
-    const place = role === 'pd' ? [] : ['--pd', driver];
+    const place = role === 'pd' ? [] : ['--pd', pd];
     return {
       role,
       name: nameOf(role, number),
@@ -101,10 +104,10 @@ async function moveLog(directory: string): Promise<void> {
  * Sets max-replicas to 1, because more replicas would share one disk. This is done only once, so that the user can
  * change it.
  */
-async function keepOneReplica(driver: string): Promise<void> {
+async function keepOneReplica(pd: string): Promise<void> {
   const { clock, timers } = realEnv;
   const client = await GrpcPdClient.connect({
-    endpoints: [driver],
+    endpoints: [pd],
     clock,
     timers,
     security: undefined,
@@ -126,11 +129,7 @@ export async function runSeveralStores(config: Config, flags: SeveralStoresFlags
   const broken = new Promise<string>((resolve) => {
     broke = resolve;
   });
-  const common = [
-    ...(flags.config === undefined ? [] : ['--config', flags.config]),
-    ...(flags.logLevel === undefined ? [] : ['--log-level', flags.logLevel]),
-  ];
-  const group = new ProcessGroup({ common, onEnd: ({ name }, ending) => broke(`${name} has exited: ${ending}`) });
+  const group = new ProcessGroup(flags, ({ name }, ending) => broke(`${name} has exited: ${ending}`));
   const stopped = untilStopped(flags.endWithInput);
   const started = start(group, planned, config, flags.stores);
   let reason = await Promise.race([started, stopped, broken]);
@@ -172,15 +171,14 @@ async function start(
 function announce(planned: readonly PlannedProcess[], directory: string, isJson: boolean): void {
   const gateways = planned.filter(({ role }) => role === 'sql');
   if (isJson) {
-    const lines: object[] = planned.map(({ role, name, port, statusPort }) => ({
+    const lines = planned.map(({ role, name, port, statusPort }) => ({
       role,
       host: HOST,
       port,
       name,
       statusPort,
     }));
-    lines.push({ ready: true });
-    process.stdout.write(lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
+    printReady(lines);
     return;
   }
   const stores = planned.filter(({ role }) => role === 'store').length;

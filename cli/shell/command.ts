@@ -38,8 +38,8 @@ function optionsOf(target: string | undefined, command: Command): ShellOptions {
   }
 }
 
-export function addShellCommand(program: Command, portOf: (text: string) => number): void {
-  const command = withLoginFlags(program.command('shell'), portOf)
+export function addShellCommand(program: Command): void {
+  const command = withLoginFlags(program.command('shell'))
     .description('run SQL statements on a server, interactively or from standard input')
     .argument('[database]', 'the default database, or a URL such as mysql://USER@HOST:PORT/DATABASE')
     .option('-S, --socket <path>', 'connect through this Unix socket')

@@ -2,7 +2,7 @@
 
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { Login } from '../../migrate/options.ts';
-import { splitHostAndPort } from '../config-flags.ts';
+import { parsePort, splitHostAndPort } from '../config-flags.ts';
 
 export const SSL_MODES = ['DISABLED', 'PREFERRED', 'REQUIRED', 'VERIFY_CA', 'VERIFY_IDENTITY'] as const;
 
@@ -49,14 +49,14 @@ async function completeLogin(command: Command): Promise<void> {
   command.setOptionValueWithSource('password', password, 'cli');
 }
 
-export function withLoginFlags(command: Command, portOf: (text: string) => number): Command {
+export function withLoginFlags(command: Command): Command {
   const parseOptions = command.parseOptions.bind(command);
   command.parseOptions = (args) => parseOptions(withMysqlForms(args, command));
   return command
     .helpOption('--help', 'display help for command; so does -h without a host')
     .hook('preAction', completeLogin)
     .option('-h, --host <address>', 'the host of the server', '127.0.0.1')
-    .option('-P, --port <port>', 'the MySQL port of the server', portOf, 4000)
+    .option('-P, --port <port>', 'the MySQL port of the server', parsePort, 4000)
     .option('-u, --user <name>', 'the account to log in as', 'root')
     .option(
       '-p, --password <password>',

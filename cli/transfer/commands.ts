@@ -40,7 +40,7 @@ function addType(text: string, earlier: Readonly<Record<string, string>> = {}): 
   return { ...earlier, [name]: type };
 }
 
-function addImportCommand(program: Command, portOf: (text: string) => number): void {
+export function addImportCommand(program: Command): void {
   const command = program
     .command('import')
     .description('turn a CSV, TSV, JSON, JSON Lines, xlsx or Parquet file into a table')
@@ -68,7 +68,7 @@ function addImportCommand(program: Command, portOf: (text: string) => number): v
     .option('--sheet <name>', 'the sheet of a workbook')
     .option('--records <key>', 'the member of a JSON object that holds the records')
     .option('--json', 'print the result as JSON');
-  withLoginFlags(command, portOf)
+  withLoginFlags(command)
     .addHelpText('after', IMPORT_HELP)
     .action(async (file: string, flags: ImportFlags) => {
       const { runImport } = await import('./import.ts');
@@ -76,7 +76,7 @@ function addImportCommand(program: Command, portOf: (text: string) => number): v
     });
 }
 
-function addExportCommand(program: Command, portOf: (text: string) => number): void {
+export function addExportCommand(program: Command): void {
   const command = program
     .command('export')
     .description('write a table or the result of a query to a CSV, JSON, JSON Lines or Parquet file')
@@ -91,15 +91,10 @@ function addExportCommand(program: Command, portOf: (text: string) => number): v
     )
     .option('--null <text>', 'CSV: the text for NULL (default: an empty field)')
     .option('--no-header', 'CSV: leave out the column names');
-  withLoginFlags(command, portOf)
+  withLoginFlags(command)
     .addHelpText('after', EXPORT_HELP)
     .action(async (source: string, file: string, flags: ExportFlags) => {
       const { runExport } = await import('./export.ts');
       process.exitCode = await runExport(source, file, flags);
     });
-}
-
-export function addTransferCommands(program: Command, portOf: (text: string) => number): void {
-  addImportCommand(program, portOf);
-  addExportCommand(program, portOf);
 }

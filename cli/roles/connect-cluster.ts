@@ -1,0 +1,28 @@
+/** Connects a binlog node or a columnar node to PD and the stores. */
+
+import { type RoleServer } from './role-server.ts';
+import { detectTikv } from './detect-tikv.ts';
+import { pdEndpoints } from '../cluster-options.ts';
+import { GrpcStoreClient, openGrpcFeed } from '../../tikv-lite/server/index.ts';
+import { GARBAGE_COLLECTION, openClusterStorage, type ChangeFeed, type ClusterStorage } from '../../tikv-lite/index.ts';
+import { GrpcPdClient } from '../../pd/rpc/index.ts';
+import { type Opened } from '../../base/index.ts';
+
+export interface ClusterConnection {
+  readonly pd: GrpcPdClient;
+  readonly storage: ClusterStorage;
+  readonly feed: ChangeFeed;
+}
+
+/** Waits for as long as PD is unreachable. */
+export async function connectCluster(server: RoleServer, opened: Opened): Promise<ClusterConnection> {
+  const { env, config } = server.process;
+  const { clock, timers, random } = env;
+  const pd = opened.add(await GrpcPdClient.connect({ ...server.links, endpoints: pdEndpoints(config) }));
+  server.cluster = pd;
+  const links = { ...server.links, pd };
+  const isTikv = await detectTikv({ ...links, random });
+  const stores = opened.add(new GrpcStoreClient(links));
+  const storage = opened.add(openClusterStorage({ pd, stores, isTikv, clock, timers, random, gc: GARBAGE_COLLECTION }));
+  return { pd, storage, feed: openGrpcFeed({ ...links, storage }) };
+}
