@@ -2,6 +2,7 @@
  * Runs BACKUP and RESTORE for the SQL layer, one job at a time on each server, and keeps a history of the recent jobs.
  */
 
+import { type JobControl } from './worker-pool.ts';
 import { type Env, type Logger, physicalMsOf, type Ts } from '../base/index.ts';
 import { PdError } from '../pd/index.ts';
 import {
@@ -29,7 +30,7 @@ import { openTarget, refuseForeignEndpoint } from './open-target.ts';
 import { restoreObjects } from './partial/restore-objects.ts';
 import type { ScratchOptions } from './partial/scratch-server.ts';
 import { adoptGtids, copyFor, logAfter, replayLog } from './replay.ts';
-import type { RestorePlace, RestoreProgress } from './restore.ts';
+import type { RestorePlace } from './restore.ts';
 import { requireEmpty, restoreCopy } from './restore.ts';
 import { wallTimeReached } from './shipped-log.ts';
 import { type GcHold, takeBackup } from './take-backup.ts';
@@ -56,7 +57,7 @@ type Writable<T> = { -readonly [K in keyof T]: T[K] };
 
 type Work = (target: BackupTarget, record: Writable<BackupRecord>) => Promise<Manifest>;
 
-function progressOf(options: RestoreOptions, record: Writable<BackupRecord>): RestoreProgress {
+function progressOf(options: BackupOptions | RestoreOptions, record: Writable<BackupRecord>): JobControl {
   return {
     concurrency: options.concurrency ?? CONCURRENCY,
     checkInterrupted: () => options.checkInterrupted(),
@@ -121,10 +122,8 @@ export class BackupService implements Backups {
         return await takeBackup(source, target, {
           scope: options.objects,
           sinceMs: options.sinceMs,
-          concurrency: options.concurrency ?? CONCURRENCY,
+          ...progressOf(options, record),
           maxBytesPerSecond: options.maxBytesPerSecond ?? Number.POSITIVE_INFINITY,
-          checkInterrupted: () => options.checkInterrupted(),
-          progress: (bytes, share) => Object.assign(record, { bytes, progress: share }),
         });
       } finally {
         await lock.release();
@@ -262,9 +261,9 @@ export class BackupService implements Backups {
       const { ts, bytes } = await work(target, record);
       return Object.assign(record, { state: 'Completed', progress: 1, ts: BigInt(ts), bytes });
     } catch (error) {
-      const told = explained(error);
-      Object.assign(record, { state: 'Failed', message: messageOf(told) });
-      throw told;
+      const failure = explained(error);
+      Object.assign(record, { state: 'Failed', message: messageOf(failure) });
+      throw failure;
     } finally {
       record.finishedMs = clock.nowMs();
     }

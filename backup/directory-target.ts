@@ -1,7 +1,7 @@
 /** A backup target in a directory, on a local disk or on a network file system that several machines share. */
 
 import { isAbsolute, join } from 'node:path';
-import { type Disk, DiskError, type DiskFile, type Env, realEnv } from '../base/index.ts';
+import { type Disk, DiskError, type Env, realEnv } from '../base/index.ts';
 import { type LeaseEnv, LeaseLock, lockedError } from './lease-lock.ts';
 import { BackupError, type BackupTarget, type TargetReader, type TargetWriter } from './target.ts';
 
@@ -28,6 +28,10 @@ export function directoryOf(url: string): string {
       `'${url}' is not an absolute path: use local:/// followed by the full path, as in local:///backup/shop`,
     );
   return path;
+}
+
+function unlessMissing(error: unknown): undefined {
+  if (!(error instanceof DiskError) || error.code !== 'ENOENT') throw error;
 }
 
 function explained(error: unknown, url: string): unknown {
@@ -72,13 +76,8 @@ export class DirectoryTarget implements BackupTarget {
 
   list(folder: string): Promise<readonly string[]> {
     return this.#try(async () => {
-      try {
-        const names = await this.#disk.list(this.#path(folder));
-        return names.filter((name) => !name.endsWith(PARTIAL));
-      } catch (error) {
-        if (error instanceof DiskError && error.code === 'ENOENT') return [];
-        throw error;
-      }
+      const names = await this.#disk.list(this.#path(folder)).catch(unlessMissing);
+      return names?.filter((name) => !name.endsWith(PARTIAL)) ?? [];
     });
   }
 
@@ -95,13 +94,8 @@ export class DirectoryTarget implements BackupTarget {
 
   open(name: string): Promise<TargetReader | undefined> {
     return this.#try(async () => {
-      let file: DiskFile;
-      try {
-        file = await this.#disk.open(this.#path(name), { create: false, isReadOnly: true });
-      } catch (error) {
-        if (error instanceof DiskError && error.code === 'ENOENT') return undefined;
-        throw error;
-      }
+      const file = await this.#disk.open(this.#path(name), { create: false, isReadOnly: true }).catch(unlessMissing);
+      if (file === undefined) return undefined;
       const bytes = await file.size();
       return {
         bytes,
@@ -178,15 +172,7 @@ export class DirectoryTarget implements BackupTarget {
     const local = await this.#lockLocally(`LOCK.${machine ?? 'local'}.pid`);
     try {
       const lease = await LeaseLock.take(this.#env, this, machine);
-      return {
-        release: async () => {
-          try {
-            await lease.release();
-          } finally {
-            await local.release();
-          }
-        },
-      };
+      return { release: () => lease.release().finally(() => local.release()) };
     } catch (error) {
       await local.release();
       throw error;

@@ -6,6 +6,15 @@
  */
 
 import {
+  addSettings,
+  logFolder,
+  readSettings,
+  readShipped,
+  type SettingsAt,
+  type SettingsFile,
+  writeShipped,
+} from './shipped-log.ts';
+import {
   composeTs,
   type Env,
   type KvPair,
@@ -37,7 +46,6 @@ import {
 } from './log-record.ts';
 import { openTarget } from './open-target.ts';
 import { withoutTemporaryCredentials } from './s3/s3-location.ts';
-import { addSettings, logFolder, readSettings, readShipped, type SettingsAt, writeShipped } from './shipped-log.ts';
 import { BackupError, type BackupTarget } from './target.ts';
 
 export interface LogShipperOptions {
@@ -86,7 +94,8 @@ class Shipping {
 
   private constructor(
     options: LogShipperOptions,
-    { order, target, start, place, reachedMs, settings, settingsEnd, settingsMs }: ShippingParts,
+    { order, target, start, place, reachedMs }: Pick<Shipping, 'order' | 'target' | 'start' | 'place' | 'reachedMs'>,
+    { all, end }: SettingsFile,
   ) {
     this.#options = options;
     this.order = order;
@@ -94,9 +103,9 @@ class Shipping {
     this.start = start;
     this.#place = place;
     this.reachedMs = reachedMs;
-    this.#settings = settings;
-    this.#settingsEnd = settingsEnd;
-    this.#settingsMs = settingsMs;
+    this.#settings = textOf(all.at(-1)?.pairs);
+    this.#settingsEnd = end;
+    this.#settingsMs = all.at(-1)?.atMs ?? order.sinceMs;
     this.copy = new LogCopy({
       write: (file, position, bytes) => target.extend(`${logFolder(start)}/${file}`, position, bytes),
     });
@@ -122,23 +131,16 @@ class Shipping {
     const start = decodeBinlogStart(record).after;
     const names = new Set((await binlog.files()).map(({ name }) => name));
     const shipped = await readShipped(target, start);
-    const { all, end } = await readSettings(target, start);
-    const parts = {
-      order,
-      target,
-      start,
-      reachedMs: shipped?.reachedMs ?? order.sinceMs,
-      settings: textOf(all.at(-1)?.pairs),
-      settingsEnd: end,
-      settingsMs: all.at(-1)?.atMs ?? order.sinceMs,
-    };
-    if (shipped !== undefined && names.has(shipped.file)) return new Shipping(options, { ...parts, place: shipped });
+    const settings = await readSettings(target, start);
+    const parts = { order, target, start, reachedMs: shipped?.reachedMs ?? order.sinceMs };
+    if (shipped !== undefined && names.has(shipped.file))
+      return new Shipping(options, { ...parts, place: shipped }, settings);
     // Upload whole files, starting early enough to include the position of the newest whole backup.
     const copies = (await manifestsIn(target)).filter(({ log }) => log?.start === start && names.has(log.file));
     const newest = copies.findLast(({ scope }) => scope === undefined) ?? copies.at(-1);
     const [first = file] = [newest?.log?.file ?? file, file].sort();
     const place = { file: first, position: MAGIC.length };
-    return new Shipping(options, { ...parts, place });
+    return new Shipping(options, { ...parts, place }, settings);
   }
 
   get place(): LogPosition {
@@ -225,17 +227,6 @@ class Shipping {
   }
 }
 
-interface ShippingParts {
-  readonly order: ShippingOrder;
-  readonly target: BackupTarget;
-  readonly start: string;
-  readonly place: LogPosition;
-  readonly reachedMs: number;
-  readonly settings: string;
-  readonly settingsEnd: number;
-  readonly settingsMs: number;
-}
-
 function textOf(pairs: readonly KvPair[] = []): string {
   return pairs.map(({ key, value }) => `${key}=${Buffer.from(value).toString('latin1')}`).join('\n');
 }
@@ -289,18 +280,7 @@ export class LogShipper {
     if (this.#shipping === undefined) return this.#failed && this.#asOfNow(this.#failed);
     const { order, place, reachedMs, behindBytes } = this.#shipping;
     const { file, position } = place;
-    const state = this.#message === '' ? 'shipping' : 'failing';
-    const { target } = order;
-    return this.#asOfNow({
-      target,
-      state,
-      file,
-      position,
-      reachedMs,
-      behindBytes,
-      lagSeconds: 0,
-      message: this.#message,
-    });
+    return this.#asOfNow({ ...this.#beginning(order), file, position, reachedMs, behindBytes });
   }
 
   #asOfNow(status: LogBackupStatus): LogBackupStatus {
@@ -335,7 +315,7 @@ export class LogShipper {
       if (order === undefined) return;
       if (!(await this.#mayShip(order))) return await this.#leave();
       this.#failed ??= this.#shipping === undefined ? this.#beginning(order) : undefined;
-      this.#shipping ??= await this.#begin(order);
+      this.#shipping ??= await Shipping.begin(this.#options, order, await this.#open(order));
       await this.#shipping.round();
       this.#message = '';
       this.#failed = undefined;
@@ -371,10 +351,6 @@ export class LogShipper {
     if (mark?.id === order.targetId) return true;
     this.#message = `${order.target} on this server is not the target that BACKUP LOGS was started with`;
     return false;
-  }
-
-  async #begin(order: ShippingOrder): Promise<Shipping> {
-    return Shipping.begin(this.#options, order, await this.#open(order));
   }
 
   async #open({ target, sinceMs, keyFile }: ShippingOrder): Promise<BackupTarget> {

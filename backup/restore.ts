@@ -3,6 +3,7 @@
  * so the data becomes visible atomically.
  */
 
+import { WorkerPool, type JobControl } from './worker-pool.ts';
 import {
   assert,
   type Key,
@@ -26,23 +27,15 @@ import {
 import { type ClusterView, type Storage, TransactionError } from '../tikv-lite/index.ts';
 import { pairsOf } from './block-file.ts';
 import { blocksOf } from './copied-file.ts';
-import type { CopiedFile, Manifest } from './layout.ts';
+import type { Manifest } from './layout.ts';
 import { rangeOf } from './plan.ts';
 import { BackupError, type BackupTarget } from './target.ts';
-import { WorkerPool } from './worker-pool.ts';
 
 export interface RestorePlace {
   readonly timers: Timers;
   readonly storage: Storage;
   readonly cluster: ClusterView;
   readonly sql: SqlLayer;
-}
-
-export interface RestoreProgress {
-  readonly concurrency: number;
-  checkInterrupted(): void;
-  /** `share` is the completed fraction, from 0 to 1. */
-  progress(bytes: number, share: number): void;
 }
 
 /** The size of one transaction, which must fit into the messages between stores. */
@@ -64,7 +57,7 @@ export async function restoreCopy(
   place: RestorePlace,
   target: BackupTarget,
   manifest: Manifest,
-  options: RestoreProgress,
+  options: JobControl,
 ): Promise<void> {
   const { storage, sql } = place;
   const last = await lastIdOf(target, manifest);
@@ -72,13 +65,12 @@ export async function restoreCopy(
   // These table ids are reserved, so any rows in their range were left by an interrupted restore.
   const rows: KeyRange = { start: tablePrefix(0 as TableId), end: tablePrefix((Number(last) + 1) as TableId) };
   await storage.destroyRange(rows);
-  const schema: KvPair[] = [];
   try {
     await spread(
       place.cluster,
       manifest.files.slice(1).map((file) => rangeOf(file).start),
     );
-    await new Filling(place, target, manifest, options, schema).run();
+    const schema = await restoreRows(place, target, manifest, options);
     schema.sort((left, right) => (left.key < right.key ? -1 : 1));
     if (!(await restoreSchema(sql.catalog, schema))) throw notEmpty('a database was created during the restore');
   } catch (error) {
@@ -107,50 +99,31 @@ export async function spread(cluster: ClusterView, boundaries: readonly Key[]): 
   await cluster.scatter(regionIds);
 }
 
-/** Reads the data files concurrently and writes their rows. Schema keys are collected in `schema` instead. */
-class Filling {
-  readonly #place: RestorePlace;
-  readonly #target: BackupTarget;
-  readonly #manifest: Manifest;
-  readonly #options: RestoreProgress;
-  readonly #schema: KvPair[];
-  #bytes = 0;
-  #pairs = 0;
-  readonly #workers = new WorkerPool();
-
-  constructor(
-    place: RestorePlace,
-    target: BackupTarget,
-    manifest: Manifest,
-    options: RestoreProgress,
-    schema: KvPair[],
-  ) {
-    this.#place = place;
-    this.#target = target;
-    this.#manifest = manifest;
-    this.#options = options;
-    this.#schema = schema;
-  }
-
-  run(): Promise<void> {
-    return this.#workers.run(this.#manifest.files, this.#options.concurrency, (file) => this.#fill(file));
-  }
-
-  async #fill(file: CopiedFile): Promise<void> {
-    const { timers, storage } = this.#place;
-    for await (const block of blocksOf(this.#target, this.#manifest, file)) {
+/** Reads the data files concurrently and writes their rows. Returns the pairs of the schema, which it does not write. */
+async function restoreRows(
+  { timers, storage }: RestorePlace,
+  target: BackupTarget,
+  manifest: Manifest,
+  options: JobControl,
+): Promise<KvPair[]> {
+  const schema: KvPair[] = [];
+  const workers = new WorkerPool();
+  const done = { bytes: 0, pairs: 0 };
+  await workers.run(manifest.files, options.concurrency, async (file) => {
+    for await (const block of blocksOf(target, manifest, file)) {
       const pairs = pairsOf(block);
-      for (const pair of pairs) if (isSchemaKey(pair.key)) this.#schema.push(pair);
+      for (const pair of pairs) if (isSchemaKey(pair.key)) schema.push(pair);
       const rows = pairs.filter(({ key }) => !isSchemaKey(key));
-      await writeRows(storage, rows, (key) => tableNameIn(this.#schema, key));
-      this.#bytes += block.length;
-      this.#pairs += pairs.length;
-      this.#options.progress(this.#bytes, this.#pairs / Math.max(1, this.#manifest.pairs));
-      this.#options.checkInterrupted();
-      this.#workers.checkOthers();
+      await writeRows(storage, rows, (key) => tableNameIn(schema, key));
+      done.bytes += block.length;
+      done.pairs += pairs.length;
+      options.progress(done.bytes, done.pairs / Math.max(1, manifest.pairs));
+      options.checkInterrupted();
+      workers.checkOthers();
       await yieldNow(timers);
     }
-  }
+  });
+  return schema;
 }
 
 /** Writes keys that were never written, in transactions of limited size. `tableOf` names a key's table for an error. */

@@ -6,6 +6,7 @@
  * long as that snapshot has not been garbage collected.
  */
 
+import { WorkerPool, type JobControl } from './worker-pool.ts';
 import {
   type Clock,
   type KeyRange,
@@ -49,7 +50,6 @@ import { secretRange } from './log-record.ts';
 import { planRanges, rangeOf, rangesWithin, rangesWithout } from './plan.ts';
 import { isSameScope, type Scope, scopeText } from './scope.ts';
 import { BackupError, type BackupTarget } from './target.ts';
-import { WorkerPool } from './worker-pool.ts';
 
 /** Prevents garbage collection of the versions that a snapshot reads. */
 export interface GcHold {
@@ -77,15 +77,11 @@ export interface CopySource {
   readonly systemTimeZone?: string | undefined;
 }
 
-export interface CopyOptions {
+export interface CopyOptions extends JobControl {
   readonly scope?: Scope;
   /** Requests an incremental backup, based on the newest backup taken at or before this time. */
   readonly sinceMs?: number | undefined;
-  readonly concurrency: number;
   readonly maxBytesPerSecond: number;
-  checkInterrupted(): void;
-  /** `share` is the completed fraction, from 0 to 1. */
-  progress(bytes: number, share: number): void;
 }
 
 const HOLD_AGAIN_MS = 60_000;
@@ -95,8 +91,7 @@ const PAGE_PAIRS = 256;
 export async function takeBackup(source: CopySource, target: BackupTarget, options: CopyOptions): Promise<Manifest> {
   try {
     const base = await baseFor(target, options);
-    const plan =
-      (await planToGoOnWith(source, target, base, options)) ?? (await newPlan(source, target, base, options));
+    const plan = (await resumablePlan(source, target, base, options)) ?? (await newPlan(source, target, base, options));
     const { ranges, ...rest } = plan;
     const copying = new Copying(source, target, plan, base, options);
     const files = await copying.run();
@@ -172,7 +167,7 @@ async function logPlaceAt(storage: Storage, binlog: BinaryLog, ts: Ts): Promise<
 }
 
 /** Returns the plan of the newest interrupted backup that can be resumed, and deletes the other incomplete backups. */
-async function planToGoOnWith(
+async function resumablePlan(
   source: CopySource,
   target: BackupTarget,
   base: Manifest | undefined,

@@ -24,30 +24,23 @@ export async function verifyTarget(target: BackupTarget): Promise<Verified> {
   await requireMark(target);
   const [copies, faults, unfinished]: [Manifest[], string[], string[]] = [[], [], []];
   const sound: SoundBlocks = new Map();
+  const addFault = (error: unknown): undefined => {
+    if (!(error instanceof BackupError)) throw error;
+    faults.push(error.message);
+  };
   for (const folder of await copiesIn(target)) {
-    try {
-      const manifest = await readRecord<Manifest>(target, manifestName(folder));
-      if (manifest === undefined) {
-        unfinished.push(folder);
-        continue;
-      }
-      const before = faults.length;
-      for (const file of manifest.files)
-        faults.push(...(await faultsOf(() => verifyFile(target, manifest, file, sound))));
-      if (faults.length === before) copies.push(manifest);
-    } catch (error) {
-      if (!(error instanceof BackupError)) throw error;
-      faults.push(error.message);
-    }
+    const before = faults.length;
+    const manifest = await readRecord<Manifest>(target, manifestName(folder)).catch(addFault);
+    if (manifest !== undefined)
+      for (const file of manifest.files) await verifyFile(target, manifest, file, sound).catch(addFault);
+    if (faults.length > before) continue;
+    if (manifest === undefined) unfinished.push(folder);
+    else copies.push(manifest);
   }
   const logs: Verified['logs'][number][] = [];
   for (const start of await logsIn(target)) {
-    faults.push(
-      ...(await faultsOf(async () => {
-        const log = await verifyLog(target, start);
-        if (log !== undefined) logs.push(log);
-      })),
-    );
+    const log = await verifyLog(target, start).catch(addFault);
+    if (log !== undefined) logs.push(log);
   }
   return { copies, faults, unfinished, logs };
 }
@@ -79,16 +72,6 @@ async function verifyLog(target: BackupTarget, start: string): Promise<Verified[
   const missing = filesBetween(first, to.file).find((name) => !names.includes(name));
   if (missing !== undefined) throw new BackupError(`${target.url}/${logFolder(start)}/${missing} is missing`);
   return { first, to };
-}
-
-async function faultsOf(check: () => Promise<void>): Promise<readonly string[]> {
-  try {
-    await check();
-    return [];
-  } catch (error) {
-    if (error instanceof BackupError) return [error.message];
-    throw error;
-  }
 }
 
 /** The offsets and checksums of the verified blocks, by data file. */

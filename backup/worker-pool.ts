@@ -1,4 +1,12 @@
 /** A worker pool that processes a list with bounded concurrency and stops at the first failure. */
+/** How a backup or a restore is limited, interrupted and observed. */
+export interface JobControl {
+  readonly concurrency: number;
+  checkInterrupted(): void;
+  /** `share` is the completed fraction, from 0 to 1. */
+  progress(bytes: number, share: number): void;
+}
+
 export class WorkerPool {
   #failure: { readonly error: unknown } | undefined;
 

@@ -6,19 +6,20 @@
  * tables and replays the binlog, so that neither the original names nor a half-replayed state appear in the cluster.
  */
 
+import { type JobControl } from '../worker-pool.ts';
 import { Task } from '../../base/index.ts';
 import { BackedUpSchema, definitionRanges, type ObjectRestoreOptions } from '../../sql/index.ts';
 import type { Manifest } from '../layout.ts';
 import type { LogToReplay } from '../log-cursor.ts';
 import { applyBackedUpLog, timeText } from '../replay.ts';
-import type { RestorePlace, RestoreProgress } from '../restore.ts';
+import type { RestorePlace } from '../restore.ts';
 import type { BackupTarget } from '../target.ts';
 import { NeededTables } from './needed-tables.ts';
 import { neededTablesFilter } from './needed-tables-filter.ts';
 import { type ScratchOptions, withScratchServer } from './scratch-server.ts';
 import { backupSource, copyTables, type PairSource, readAll, type SourceOptions, storageSource } from './table-copy.ts';
 
-export interface ObjectRestore extends RestoreProgress, Pick<ObjectRestoreOptions, 'objects' | 'create'> {
+export interface ObjectRestore extends JobControl, Pick<ObjectRestoreOptions, 'objects' | 'create'> {
   readonly target: BackupTarget;
   readonly manifest: Manifest;
   readonly log: LogToReplay | undefined;

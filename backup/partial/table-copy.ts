@@ -1,5 +1,6 @@
 /** Copies the rows and index entries of single tables out of a backup or a scratch server, under new table ids. */
 
+import { WorkerPool, type JobControl } from '../worker-pool.ts';
 import type { Key, KeyRange, KvPair, TableId } from '../../base/index.ts';
 import { isRecordKey, keyUnder, storedIds, tableIdOfKey, tablePrefix } from '../../engine/index.ts';
 import { dataRanges, type TableCopy } from '../../sql/index.ts';
@@ -7,9 +8,8 @@ import type { Storage } from '../../tikv-lite/index.ts';
 import { pairsWithin } from '../copied-file.ts';
 import type { Manifest } from '../layout.ts';
 import { rangeOf } from '../plan.ts';
-import { type RestorePlace, type RestoreProgress, spread, writeRows } from '../restore.ts';
+import { type RestorePlace, spread, writeRows } from '../restore.ts';
 import type { BackupTarget } from '../target.ts';
-import { WorkerPool } from '../worker-pool.ts';
 
 const PAGE_PAIRS = 4096;
 
@@ -21,7 +21,7 @@ export interface PairSource {
   read(ranges: readonly KeyRange[], take: (page: readonly KvPair[]) => Promise<void>): Promise<void>;
 }
 
-export interface SourceOptions extends Pick<RestoreProgress, 'concurrency' | 'progress'> {
+export interface SourceOptions extends Pick<JobControl, 'concurrency' | 'progress'> {
   /** Yields to other work, and throws if the restore was interrupted. */
   pace(): Promise<void> | undefined;
 }
