@@ -2,13 +2,14 @@
 
 import {
   DamagedLog,
+  LENGTH_AT,
+  MAGIC,
   gtidText,
   isGtidEvent,
-  MAGIC,
-  type ReadEvent,
-  type ReadGtid,
   readEvents,
   readGtid,
+  type ReadEvent,
+  type ReadGtid,
 } from '../binlog/index.ts';
 import type { RestoreOptions } from '../sql/index.ts';
 import type { LogPlace } from './layout.ts';
@@ -31,9 +32,6 @@ export interface LoggedEvent extends ReadEvent {
   /** The whole event, with its header and checksum. */
   readonly bytes: Buffer;
 }
-
-/** The offset of the length field in an event header. */
-const LENGTH_AT = 9;
 
 function* split(events: Buffer): Generator<LoggedEvent> {
   for (const event of readEvents(events, 0))

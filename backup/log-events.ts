@@ -1,13 +1,10 @@
 /** Helpers for reading the binlog files in a backup target. */
 
-import { DamagedLog, EVENT, MAGIC, readEvents } from '../binlog/index.ts';
+import { DamagedLog, EVENT, HEADER_BYTES, LENGTH_AT, MAGIC, readEvents } from '../binlog/index.ts';
 import { GtidSet } from '../engine/index.ts';
 import { BackupError, type BackupTarget, type TargetReader } from './target.ts';
 
 const PIECE_BYTES = 1 << 20;
-const HEADER_BYTES = 19;
-/** The offset of the length field in an event header. */
-const LENGTH_AT = 9;
 
 /** Yields the events of a binlog file in chunks that contain only complete events. */
 export async function* eventsOf(reader: TargetReader, from: number, end: number, name: string): AsyncGenerator<Buffer> {

@@ -83,7 +83,7 @@ export class BinlogNode implements BinaryLog {
   #isCopying = false;
   #endPause: (() => void) | undefined;
   #isClosed = false;
-  readonly #forgetting: PeriodicTask;
+  readonly #noteCleanup: PeriodicTask;
   readonly #resetChecks: PeriodicTask;
   readonly #sides: SideLogs;
 
@@ -92,7 +92,7 @@ export class BinlogNode implements BinaryLog {
     this.#sides = new SideLogs(options);
     this.#opening = this.#open();
     this.#running = this.#run();
-    this.#forgetting = startNoteCleanup(options.storage, options.env.timers, options.logger, () => this.neededAfter);
+    this.#noteCleanup = startNoteCleanup(options.storage, options.env.timers, options.logger, () => this.neededAfter);
     const round = (): Promise<void> => this.#followReset();
     this.#resetChecks = new PeriodicTask({ timers: options.env.timers, intervalMs: RETRY_MS, round });
     if (options.others !== undefined) this.#resetChecks.start();
@@ -119,9 +119,9 @@ export class BinlogNode implements BinaryLog {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#forgetting.close();
+    this.#noteCleanup.close();
     this.#resetChecks.close();
-    await Promise.all([this.#forgetting.untilIdle(), this.#resetChecks.untilIdle()]);
+    await Promise.all([this.#noteCleanup.untilIdle(), this.#resetChecks.untilIdle()]);
     this.#endPause?.();
     const running = await this.#opening.catch(reportIfBug);
     await running?.pipeline.close();

@@ -1,54 +1,36 @@
 /** The public API of the binlog. */
 
-export { BinlogNode, type BinlogOptions, endLog, gcLimitOf } from './binlog-node.ts';
+export { BinlogNode, endLog, gcLimitOf } from './binlog-node.ts';
 export { useNewestFormat } from './event-format.ts';
 export { LogFiles, type LogFilesOptions } from './files/log-files.ts';
 export { EventBuffer } from './format/event-buffer.ts';
-export { DamagedLog, isBinlogFile, type ReadEvent, readEvents } from './format/event-reader.ts';
+export { DamagedLog, type ReadEvent, readEvents } from './format/event-reader.ts';
 export {
   CHECKSUM_BYTES,
   EVENT,
   EVENT_FLAG,
   HEADER_BYTES,
   isGtidEvent,
+  LENGTH_AT,
   MAGIC,
   ROWS_FLAG,
 } from './format/event-types.ts';
-export {
-  formatDescription,
-  type GtidEvent,
-  gtid,
-  heartbeat,
-  type Origin,
-  previousGtids,
-  type QueryEvent,
-  query,
-  rotate,
-  rowsQuery,
-  xid,
-} from './format/events.ts';
+export { gtid, previousGtids, type QueryEvent, query, rotate, xid } from './format/events.ts';
 export { placeEvents, signEvent } from './format/place-events.ts';
-export { beginRows, finishRows, imagesOf, type RowChange, type RowImage, writeImage } from './format/rows-event.ts';
+export { beginRows, finishRows, imagesOf, writeImage } from './format/rows-event.ts';
 export { readRows, tableNumberOf } from './format/rows-reader.ts';
 export { gtidText, type ReadGtid, readGtid, readQuery } from './format/statement-reader.ts';
-export { isReplicated, type TableFormat, tableFormat } from './format/table-format.ts';
+export { isReplicated, tableFormat } from './format/table-format.ts';
 export { tableMap } from './format/table-map.ts';
-export type { RowMetadata } from './format/table-metadata.ts';
 export { type MappedTable, readTableMap } from './format/table-reader.ts';
-export { LogCopy, type LogCopyOptions } from './log-copy.ts';
-export type {
-  CommittedTransaction,
-  KeyChange,
-  PlacedBinlogNote,
-  TransactionItem,
-} from './merge/committed-transaction.ts';
-export { type MergeOptions, TransactionMerge } from './merge/transaction-merge.ts';
+export { LogCopy } from './log-copy.ts';
+export type { CommittedTransaction, KeyChange, TransactionItem } from './merge/committed-transaction.ts';
+export { TransactionMerge } from './merge/transaction-merge.ts';
 export { hasLog, openBinlogNode } from './open-node.ts';
 export { SessionDecoder } from './replay/session-decoder.ts';
 export { SourceDecoder } from './replay/stream-decoder.ts';
 export { endOfBranch } from './serve/event-lines.ts';
-export { ServedLog, type ServedLogOptions } from './serve/served-log.ts';
+export { ServedLog } from './serve/served-log.ts';
 export type { OtherWriters } from './take-over.ts';
 export { type DefinitionChange, definitionChange, FollowedSchema } from './translate/followed-schema.ts';
-export type { LogEntry, Translation } from './translate/log-entry.ts';
-export { Translator, type TranslatorOptions } from './translate/translator.ts';
+export { Translator } from './translate/translator.ts';

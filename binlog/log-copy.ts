@@ -3,9 +3,19 @@
  * request the dump with event checksums enabled.
  */
 
+import { FILE_FLAGS_AT } from './files/listed-files.ts';
+import {
+  CHECKSUM_BYTES,
+  EVENT,
+  EVENT_FLAG,
+  FLAGS_AT,
+  HEADER_BYTES,
+  MAGIC,
+  POSITION_AT,
+  TYPE_AT,
+} from './format/event-types.ts';
 import type { DumpClient, LogPosition } from '../sql/index.ts';
 import { logName, logNumber } from './files/log-names.ts';
-import { CHECKSUM_BYTES, EVENT, EVENT_FLAG, HEADER_BYTES, MAGIC } from './format/event-types.ts';
 
 export interface LogCopyOptions {
   /** Durably writes `bytes` to a file at `position`. Calls never overlap. */
@@ -17,10 +27,6 @@ export interface LogCopyOptions {
 }
 
 const WRITE_BYTES = 1 << 20;
-/** Offsets within an event. */
-const [TYPE_AT, POSITION_AT, EVENT_FLAGS_AT] = [4, 13, 17];
-/** The file offset of the flag that marks a file as being written. */
-const FLAGS_AT = MAGIC.length + EVENT_FLAGS_AT;
 
 export class LogCopy implements DumpClient {
   readonly #options: LogCopyOptions;
@@ -58,7 +64,7 @@ export class LogCopy implements DumpClient {
     const bytes = Buffer.from(event);
     const type = bytes[TYPE_AT];
     if (type === EVENT.heartbeat) return undefined;
-    if (type === EVENT.rotate && (bytes.readUInt16LE(EVENT_FLAGS_AT) & EVENT_FLAG.artificial) !== 0)
+    if (type === EVENT.rotate && (bytes.readUInt16LE(FLAGS_AT) & EVENT_FLAG.artificial) !== 0)
       return this.#moveTo(bytes);
     // A dump that starts in the middle of a file repeats the format description, which must not be copied.
     if (type === EVENT.formatDescription && bytes.readUInt32LE(POSITION_AT) === 0) return undefined;
@@ -82,7 +88,7 @@ export class LogCopy implements DumpClient {
     const number = logNumber(name, this.#options.name);
     const next = number === undefined ? this.#file : logName(number);
     if (this.#file !== '' && next !== this.#file)
-      await this.#options.write(this.#file, FLAGS_AT, [Uint8Array.of(0, 0)]);
+      await this.#options.write(this.#file, FILE_FLAGS_AT, [Uint8Array.of(0, 0)]);
     this.#file = next;
     this.#position = Number(rotate.readBigUInt64LE(HEADER_BYTES));
     if (this.#position > MAGIC.length) return;

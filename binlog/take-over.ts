@@ -4,6 +4,7 @@
  * timestamp, and generates the events after that itself.
  */
 
+import { ignoreDamage } from './format/event-reader.ts';
 import { composeTs, DiskError, physicalMsOf, type Ts } from '../base/index.ts';
 import { sqlErrors } from '../engine/index.ts';
 import {
@@ -20,7 +21,6 @@ import { readCheckpoint, writeCheckpoint } from './files/checkpoint.ts';
 import type { Files } from './files/corruption-scan.ts';
 import { logName, logNumber } from './files/log-names.ts';
 import { stateAtPosition } from './files/lost-checkpoint.ts';
-import { DamagedLog } from './format/event-reader.ts';
 import { EVENT, isGtidEvent, MAGIC } from './format/event-types.ts';
 import { LogCopy } from './log-copy.ts';
 
@@ -79,10 +79,7 @@ export async function takeOver(own: OwnLog, others: OtherWriters['log']): Promis
  */
 async function firstMissing(own: OwnLog, files: readonly LogFile[]): Promise<LogPosition> {
   const { disk, directory, startTs, isIncomplete = false } = own;
-  const checkpoint = await readCheckpoint(disk, directory).catch((error: unknown) => {
-    if (error instanceof DamagedLog) return undefined;
-    throw error;
-  });
+  const checkpoint = await readCheckpoint(disk, directory).catch(ignoreDamage);
   const file = checkpoint && files.find(({ name }) => logNumber(name, own.name) === checkpoint.file);
   if (!isIncomplete && checkpoint?.startTs === startTs && file !== undefined && file.bytes >= checkpoint.position)
     return { file: file.name, position: checkpoint.position };

@@ -54,5 +54,4 @@ export const ERRNO = {
   definitionChanged: 1412,
   noSuchEvent: 1539,
   optionIgnored: 1618,
-  noSuchChannel: 3074,
 } as const;

@@ -4,8 +4,8 @@
  * regenerated, byte for byte, from the MVCC versions in the store.
  */
 
+import { physicalMsOf, reportIfBug, type Disk, type Ts } from '../../base/index.ts';
 import { crc32 } from 'node:zlib';
-import { type Disk, reportIfBug, type Ts } from '../../base/index.ts';
 import { GtidSet } from '../../engine/index.ts';
 import { type BinlogSettings, CASCADE_FORMAT } from '../../sql/index.ts';
 import { DamagedLog } from '../format/event-reader.ts';
@@ -39,20 +39,13 @@ const NAME = 'checkpoint.json';
 export const FORMAT = 3;
 const BASELINE_FORMAT = 2;
 
-interface Stored {
+/** The fields that JSON cannot hold are stored as strings. */
+type TextField = 'startTs' | 'ts' | 'nextNumber' | 'foreign';
+
+interface Stored extends Omit<Checkpoint, TextField>, Readonly<Record<TextField, string>> {
   readonly format: number;
   /** The CRC-32 of all other fields. */
   readonly checksum?: number | undefined;
-  readonly startTs: string;
-  readonly ts: string;
-  readonly file: number;
-  readonly position: number;
-  readonly nextNumber: string;
-  readonly foreign: string;
-  readonly sequence: number;
-  readonly syncSecond?: number | undefined;
-  readonly dependencies?: DependencyState | undefined;
-  readonly settings: BinlogSettings;
 }
 
 export function writeCheckpoint(disk: Disk, directory: string, checkpoint: Checkpoint): Promise<void> {
@@ -113,4 +106,8 @@ export async function readCheckpoint(disk: Disk, directory: string): Promise<Che
     dependencies: stored.dependencies,
     settings: stored.settings,
   };
+}
+
+export function secondsOf(ts: Ts): number {
+  return Math.floor(physicalMsOf(ts) / 1000);
 }

@@ -23,8 +23,7 @@ export async function findDamage(
   { number, end }: ListedFile,
   pause: () => Promise<boolean> = () => Promise.resolve(true),
 ): Promise<DamagedLog | undefined> {
-  const contents = { disk, directory, endOf: () => end, recent: () => undefined, left: () => undefined };
-  const reader = new LogReader(contents, number, MAGIC.length);
+  const reader = new LogReader({ disk, directory, endOf: () => end }, number, MAGIC.length);
   try {
     while ((await reader.next()) !== undefined && (await pause()));
   } catch (error) {

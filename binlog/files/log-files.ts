@@ -9,6 +9,7 @@
  * same positions.
  */
 
+import { secondsOf, type Checkpoint } from './checkpoint.ts';
 import {
   assert,
   type Clock,
@@ -36,7 +37,6 @@ import { MAGIC } from '../format/event-types.ts';
 import { formatDescription, gtid, previousGtids, rotate } from '../format/events.ts';
 import { placeEvents } from '../format/place-events.ts';
 import type { LogEntry } from '../translate/log-entry.ts';
-import type { Checkpoint } from './checkpoint.ts';
 import { Checkpointer } from './checkpointer.ts';
 import { findDamage } from './corruption-scan.ts';
 import { Dependencies } from './dependencies.ts';
@@ -159,7 +159,7 @@ export class LogFiles {
     await disk.remove(directory);
     await disk.makeDirectory(directory);
     // Fail on a full disk instead of waiting. The binlog does not exist yet, and the caller retries.
-    this.#tail.hurry();
+    this.#tail.failWhenFull();
     this.#beginFile(start.firstFile, secondsOf(startTs));
     try {
       await this.#checkpoints.save();
@@ -167,7 +167,7 @@ export class LogFiles {
       await this.#tail.close();
       throw error;
     }
-    this.#tail.bePatient();
+    this.#tail.waitWhenFull();
   }
 
   // ---- writing --------------------------------------------------------------------------------------------------------
@@ -263,7 +263,7 @@ export class LogFiles {
     this.#isClosed = true;
     for (const { reject } of this.#waiting.splice(0)) reject(new Error('the binlog was closed'));
     this.#wake();
-    this.#tail.hurry();
+    this.#tail.failWhenFull();
     await this.#damageScan;
     await this.#checkpoints.close();
     try {
@@ -531,19 +531,15 @@ export class LogFiles {
     const executed = new GtidRuns(from?.executed ?? previous);
     let position = from?.position;
     const reader = this.read(number, from?.position ?? MAGIC.length);
-    try {
-      await visitTransactions(reader, (transaction) => {
-        if (!isWanted(transaction)) return false;
-        executed.add(transaction);
-        position = transaction.end;
-        if (this.#places.isWanted(number, position)) {
-          this.#places.add(number, { position, ts: transaction.commitTs, executed: executed.all });
-        }
-        return true;
-      });
-    } finally {
-      await reader.close();
-    }
+    await visitTransactions(reader, (transaction) => {
+      if (!isWanted(transaction)) return false;
+      executed.add(transaction);
+      position = transaction.end;
+      if (this.#places.isWanted(number, position)) {
+        this.#places.add(number, { position, ts: transaction.commitTs, executed: executed.all });
+      }
+      return true;
+    });
     return position === undefined ? undefined : { position, executed: executed.all };
   }
 
@@ -606,8 +602,4 @@ function emptyCheckpoint({ start, startTs, settings }: LogFilesOptions): Checkpo
     sequence: 0,
     settings,
   };
-}
-
-function secondsOf(ts: Ts): number {
-  return Math.floor(physicalMsOf(ts) / 1000);
 }

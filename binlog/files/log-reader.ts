@@ -3,10 +3,18 @@
  * share. Older ones come from disk and have their checksums verified.
  */
 
+import {
+  CHECKSUM_BYTES,
+  EVENT,
+  HEADER_BYTES,
+  LENGTH_AT,
+  POSITION_AT,
+  POSITION_WRAP,
+  TYPE_AT,
+} from '../format/event-types.ts';
 import { crc32 } from 'node:zlib';
 import { type Disk, type DiskFile, isPromise, type ValueOrPromise } from '../../base/index.ts';
 import { DamagedLog } from '../format/event-reader.ts';
-import { CHECKSUM_BYTES, EVENT, HEADER_BYTES, POSITION_WRAP } from '../format/event-types.ts';
 import { checksumOf } from '../format/place-events.ts';
 import { logName } from './log-names.ts';
 
@@ -17,15 +25,12 @@ export interface LogContents {
   /** Returns the position after the file's last complete transaction, or undefined if there is no such file. */
   endOf(file: number): number | undefined;
   /** Returns the events from `position` on if they are still in memory. */
-  recent(file: number, position: number, end: number): Buffer | undefined;
+  recent?(file: number, position: number, end: number): Buffer | undefined;
   /** Called when the reader is closed. */
-  left(reader: LogReader): void;
+  left?(reader: LogReader): void;
 }
 
 const PIECE_BYTES = 1 << 20;
-const TYPE_AT = 4;
-const LENGTH_AT = 9;
-const POSITION_AT = 13;
 
 export class LogReader {
   readonly #contents: LogContents;
@@ -65,14 +70,14 @@ export class LogReader {
     const end = this.#contents.endOf(this.#file);
     if (end === undefined) throw new DamagedLog(`${logName(this.#file)} is gone`);
     if (this.#position >= end) return undefined;
-    const events = this.#contents.recent(this.#file, this.#position, end) ?? this.#read(end);
+    const events = this.#contents.recent?.(this.#file, this.#position, end) ?? this.#read(end);
     if (isPromise(events)) return events;
     this.#position += events.length;
     return events;
   }
 
   async close(): Promise<void> {
-    this.#contents.left(this);
+    this.#contents.left?.(this);
     await this.#closeFile();
   }
 

@@ -4,7 +4,7 @@
  */
 
 import { type Disk, DiskError, type DiskFile, type Logger, partOf, pause, type Timers } from '../../base/index.ts';
-import { FLAGS_AT } from './listed-files.ts';
+import { FILE_FLAGS_AT } from './listed-files.ts';
 import { logName } from './log-names.ts';
 
 /** Consecutive complete events of one file. */
@@ -55,7 +55,7 @@ export class LogTail {
   #writing: Promise<void> | undefined;
   #failure: unknown;
   #isFull = false;
-  #isHurried = false;
+  #failsWhenFull = false;
 
   /** Continues at `position` of `file`. Call `beginFile` to start a new file. */
   constructor(options: LogTailOptions, file: number, position: number) {
@@ -127,17 +127,17 @@ export class LogTail {
   }
 
   /** Makes a full disk fail writes instead of stalling them. */
-  hurry(): void {
-    this.#isHurried = true;
+  failWhenFull(): void {
+    this.#failsWhenFull = true;
   }
 
-  bePatient(): void {
-    this.#isHurried = false;
+  waitWhenFull(): void {
+    this.#failsWhenFull = false;
   }
 
   /** Closes the file. Unsynced events may be lost. */
   async close(): Promise<void> {
-    this.#isHurried = true;
+    this.#failsWhenFull = true;
     await this.#writing;
     await this.#open?.file.close();
     this.#open = undefined;
@@ -221,7 +221,7 @@ export class LogTail {
     const { disk, directory } = this.#options;
     if (this.#open !== undefined) {
       const { file } = this.#open;
-      await file.write(FLAGS_AT, [Uint8Array.of(0, 0)]);
+      await file.write(FILE_FLAGS_AT, [Uint8Array.of(0, 0)]);
       await file.sync();
       await file.close();
       this.#open = undefined;
@@ -248,7 +248,7 @@ export class LogTail {
         this.#isFull = false;
         return result;
       } catch (error) {
-        if (!(error instanceof DiskError && error.code === 'ENOSPC') || this.#isHurried) throw error;
+        if (!(error instanceof DiskError && error.code === 'ENOSPC') || this.#failsWhenFull) throw error;
         if (!this.#isFull)
           logger.error({ directory, err: error }, 'the disk is full; the binlog is paused until space is available');
         this.#isFull = true;

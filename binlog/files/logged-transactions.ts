@@ -15,23 +15,31 @@ export interface LoggedTransaction {
   readonly end: number;
 }
 
-/** Visits the transactions from the reader's position to the end of its file, until `visit` returns false. */
+/** Visits the transactions from the reader's position to the end of its file, until `visit` returns false. Closes the reader. */
 export async function visitTransactions(
   reader: LogReader,
   visit: (transaction: LoggedTransaction) => boolean,
 ): Promise<void> {
   let begun: Omit<LoggedTransaction, 'commitTs'> | undefined;
-  for (let from = reader.position, events = await reader.next(); events !== undefined; events = await reader.next()) {
-    for (const event of readEvents(events, 0)) {
-      if (isGtidEvent(event.type)) {
-        const gtid = readGtid(event.type, event.body);
-        begun = { source: gtidSource(gtid), number: BigInt(gtid.number), end: from + event.at + gtid.transactionBytes };
+  try {
+    for (let from = reader.position, events = await reader.next(); events !== undefined; events = await reader.next()) {
+      for (const event of readEvents(events, 0)) {
+        if (isGtidEvent(event.type)) {
+          const gtid = readGtid(event.type, event.body);
+          begun = {
+            source: gtidSource(gtid),
+            number: BigInt(gtid.number),
+            end: from + event.at + gtid.transactionBytes,
+          };
+        }
+        const commitTs = commitOf(event.type, event.body, event.flags);
+        if (commitTs === undefined || begun === undefined) continue;
+        if (!visit({ ...begun, commitTs })) return;
       }
-      const commitTs = commitOf(event.type, event.body, event.flags);
-      if (commitTs === undefined || begun === undefined) continue;
-      if (!visit({ ...begun, commitTs })) return;
+      from = reader.position;
     }
-    from = reader.position;
+  } finally {
+    await reader.close();
   }
 }
 

@@ -6,11 +6,11 @@
  * whether other transactions were committed in that second too.
  */
 
-import { type Disk, physicalMsOf, type Ts } from '../../base/index.ts';
+import { ignoreDamage } from '../format/event-reader.ts';
+import { secondsOf, type Checkpoint } from './checkpoint.ts';
+import { type Disk, type Ts } from '../../base/index.ts';
 import { GtidSet } from '../../engine/index.ts';
 import type { BinlogSettings, BinlogStart } from '../../sql/index.ts';
-import { DamagedLog } from '../format/event-reader.ts';
-import type { Checkpoint } from './checkpoint.ts';
 import { fileNumbers, type ListedFile, readHead } from './listed-files.ts';
 import { LogReader } from './log-reader.ts';
 import { GtidRuns, visitTransactions } from './logged-transactions.ts';
@@ -32,7 +32,7 @@ export async function findCheckpoint(
   let found: Checkpoint | undefined;
   for (const number of (await fileNumbers(disk, directory)).toReversed()) {
     if (number > lastFile) continue;
-    const file = await unlessDamaged(() => readHead(disk, directory, number));
+    const file = await readHead(disk, directory, number).catch(ignoreDamage);
     const last = file === undefined ? undefined : await lastPlace(log, file);
     if (last === undefined) continue;
     // One commit may have many transactions in the binlog, and those may begin in an earlier file.
@@ -59,8 +59,7 @@ async function lastPlace(log: LostLog, file: ListedFile): Promise<LastPlace | un
   let [sequence, position, lastTs] = [0, file.head, 0n as Ts];
   let place: Pick<Checkpoint, 'ts' | 'position' | 'sequence'> | undefined;
   let names = executed;
-  const contents = { disk, directory, endOf: () => file.end, recent: () => undefined, left: () => undefined };
-  const reader = new LogReader(contents, file.number, file.head);
+  const reader = new LogReader({ disk, directory, endOf: () => file.end }, file.number, file.head);
   const visited = visitTransactions(reader, (transaction) => {
     const { commitTs, end } = transaction;
     if (secondsOf(commitTs) > secondsOf(lastTs)) {
@@ -71,11 +70,7 @@ async function lastPlace(log: LostLog, file: ListedFile): Promise<LastPlace | un
     [sequence, position, lastTs] = [sequence + 1, end, commitTs];
     return true;
   });
-  try {
-    await unlessDamaged(() => visited);
-  } finally {
-    await reader.close();
-  }
+  await visited.catch(ignoreDamage);
   if (place === undefined) return undefined;
   const checkpoint = { ...place, ...numbersOf(names.all, start.uuid), startTs, file: file.number, settings };
   return { checkpoint, commitTs: lastTs };
@@ -96,29 +91,11 @@ export async function stateAtPosition(
   const { head, previous } = await readHead(disk, directory, number);
   const executed = new GtidRuns(previous);
   let sequence = 0;
-  const contents = { disk, directory, endOf: () => position, recent: () => undefined, left: () => undefined };
-  const reader = new LogReader(contents, number, head);
-  try {
-    await visitTransactions(reader, (transaction) => {
-      executed.add(transaction);
-      sequence++;
-      return true;
-    });
-  } finally {
-    await reader.close();
-  }
+  const reader = new LogReader({ disk, directory, endOf: () => position }, number, head);
+  await visitTransactions(reader, (transaction) => {
+    executed.add(transaction);
+    sequence++;
+    return true;
+  });
   return { file: number, position, sequence, ...numbersOf(executed.all, uuid) };
-}
-
-function secondsOf(ts: Ts): number {
-  return Math.floor(physicalMsOf(ts) / 1000);
-}
-
-async function unlessDamaged<T>(read: () => Promise<T>): Promise<T | undefined> {
-  try {
-    return await read();
-  } catch (error) {
-    if (error instanceof DamagedLog) return undefined;
-    throw error;
-  }
 }

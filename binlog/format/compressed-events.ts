@@ -1,10 +1,10 @@
 /** Decompresses MySQL's TRANSACTION_PAYLOAD events (zstd) and MariaDB's compressed events (zlib). */
 
+import { HEADER_BYTES, LENGTH_AT } from './event-types.ts';
 import { inflateSync } from 'node:zlib';
 import { Decompress } from 'fzstd';
 import { ByteReader } from '../../base/index.ts';
 import { DamagedLog } from './event-reader.ts';
-import { HEADER_BYTES } from './event-types.ts';
 import { readPacked } from './table-reader.ts';
 
 const PAYLOAD_FIELD = { end: 0, compression: 2 } as const;
@@ -13,7 +13,6 @@ const COMPRESSION = { zstd: 0, none: 255 } as const;
 const STEP_BYTES = 1024;
 /** The largest event that MySQL and MariaDB write. */
 const MAX_EVENT_BYTES = 1 << 30;
-const LENGTH_AT = 9;
 
 /** Yields the events in a TRANSACTION_PAYLOAD event, decompressing no further than the caller has read. */
 export function* payloadEvents(body: Buffer): Generator<Buffer, void> {

@@ -59,6 +59,7 @@ export function readEvent(bytes: Buffer, at: number, hasChecksums: boolean): Rea
   };
 }
 
-export function isBinlogFile(bytes: Buffer): boolean {
-  return bytes.subarray(0, MAGIC.length).equals(MAGIC);
+/** A handler for `catch` that ignores DamagedLog, and rethrows any other error. */
+export function ignoreDamage(error: unknown): undefined {
+  if (!(error instanceof DamagedLog)) throw error;
 }

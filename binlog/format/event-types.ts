@@ -86,3 +86,10 @@ export const POSITION_WRAP = 2 ** 32;
 export function isGtidEvent(type: number): boolean {
   return type === EVENT.gtid || type === EVENT.taggedGtid;
 }
+
+/** The offsets of the fields in an event header. */
+export const TYPE_AT = 4;
+export const SERVER_ID_AT = 5;
+export const LENGTH_AT = 9;
+export const POSITION_AT = 13;
+export const FLAGS_AT = 17;

@@ -1,13 +1,17 @@
 /** Fills in the parts of an event that depend on its location in a file: the end position and the checksum. */
 
+import {
+  CHECKSUM_BYTES,
+  EVENT,
+  EVENT_FLAG,
+  FLAGS_AT,
+  LENGTH_AT,
+  POSITION_AT,
+  POSITION_WRAP,
+  TYPE_AT,
+} from './event-types.ts';
 import { crc32 } from 'node:zlib';
 import { partOf } from '../../base/index.ts';
-import { CHECKSUM_BYTES, EVENT, EVENT_FLAG, POSITION_WRAP } from './event-types.ts';
-
-const TYPE_AT = 4;
-const LENGTH_AT = 9;
-const POSITION_AT = 13;
-const FLAGS_AT = 17;
 
 /** Fills in the positions and checksums of the events, which start at `position`. Returns the position after them. */
 export function placeEvents(events: Buffer, position: number): number {

@@ -3,14 +3,13 @@
  * message, the id of the last field that a reader must know, and then each field after its id. Every integer has a variable length.
  */
 
+import { CHECKSUM_BYTES, HEADER_BYTES } from './event-types.ts';
 import { assert, ByteReader } from '../../base/index.ts';
 import { gtidTagBytes, readGtidTag } from '../../engine/index.ts';
-import { HEADER_BYTES } from './event-types.ts';
 import type { GtidEvent } from './events.ts';
 import type { ReadGtid } from './statement-reader.ts';
 
 const VERSION = 1;
-const CHECKSUM_BYTES = 4;
 const UUID_BYTES = 16;
 const FIELD = {
   flags: 0,

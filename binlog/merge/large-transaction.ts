@@ -22,34 +22,19 @@ export interface SortedChanges {
   readonly close: () => void;
 }
 
-export class LargeTransaction implements CommittedTransaction {
-  readonly startTs: TransactionName['startTs'];
-  readonly commitTs: TransactionName['commitTs'];
-  readonly #source: ChangeSource;
-  readonly #close: () => void;
-
-  /** `source` must return the changes in order, each with its previous value. */
-  constructor(name: TransactionName, source: ChangeSource, close: () => void) {
-    this.startTs = name.startTs;
-    this.commitTs = name.commitTs;
-    this.#source = source;
-    this.#close = close;
-  }
-
-  async next(): Promise<readonly TransactionItem[]> {
+/** `source` must return the changes in order, each with its previous value. */
+export function largeTransaction(name: TransactionName, { source, close }: SortedChanges): CommittedTransaction {
+  const next = async (): Promise<readonly TransactionItem[]> => {
     const items: TransactionItem[] = [];
     while (items.length < ITEMS_PER_PAGE) {
-      const change = await this.#source();
+      const change = await source();
       if (change === undefined) break;
       const item = itemOf(readingOf(change), undefined);
       if (item !== undefined) items.push(item);
     }
     return items;
-  }
-
-  close(): void {
-    this.#close();
-  }
+  };
+  return { ...name, next, close };
 }
 
 /** Orders by key. The final change of a key comes first, because it carries the value from before the transaction. */
@@ -79,7 +64,7 @@ export async function unfoldLarge(
   files: TemporaryFiles,
   pieceBytes: number,
 ): Promise<SortedChanges> {
-  const chains = new PiecewiseSort(files, byKey, pieceBytes);
+  const chains = new ChangeSorter(files, byKey, pieceBytes);
   for (let change = await source(); change !== undefined; change = await source()) await chains.add(change);
   return sortInStatementOrder(withPreviousValues(chains.read()), files, pieceBytes);
 }
@@ -105,7 +90,7 @@ export async function sortInStatementOrder(
   files: TemporaryFiles,
   pieceBytes: number,
 ): Promise<SortedChanges> {
-  const sorted = new PiecewiseSort(files, byOrder, pieceBytes);
+  const sorted = new ChangeSorter(files, byOrder, pieceBytes);
   for await (const change of unsorted) await sorted.add(change);
   const changes = sorted.read();
   return {
@@ -148,7 +133,7 @@ class Chain {
 }
 
 /** An external sort that keeps at most `pieceBytes` of changes in memory. */
-class PiecewiseSort {
+class ChangeSorter {
   readonly #runs: SortedRuns<GatheredChange>;
   readonly #order: RecordOrder<GatheredChange>;
   readonly #pieceBytes: number;

@@ -29,7 +29,7 @@ import {
   type TransactionName,
 } from './gathered-change.ts';
 import { unfold } from './images.ts';
-import { LargeTransaction, type SortedChanges, sizeOf, unfoldLarge } from './large-transaction.ts';
+import { largeTransaction, type SortedChanges, sizeOf, unfoldLarge } from './large-transaction.ts';
 import { inRecordedOrder, inRecordedOrderOnDisk } from './recorded-order.ts';
 
 export interface MergeOptions {
@@ -56,7 +56,7 @@ export class TransactionMerge {
   #bytes = 0;
   #diskWork: Promise<void> = Promise.resolve();
   /** True while changes are being spilled and are readable neither in memory nor on disk. */
-  #isPuttingAside = false;
+  #isSpilling = false;
 
   constructor(options: MergeOptions) {
     this.#options = options;
@@ -78,7 +78,7 @@ export class TransactionMerge {
       if (change.isOrderRecord) transaction.hasOrderRecords = true;
       this.#bytes += sizeOf(change);
     }
-    return this.#bytes > this.#options.maxBytes ? this.#putAside() : undefined;
+    return this.#bytes > this.#options.maxBytes ? this.#spill() : undefined;
   }
 
   /**
@@ -86,7 +86,7 @@ export class TransactionMerge {
    * must have been added. The caller must read a transaction to its end before requesting the next.
    */
   next(ts: Ts): ValueOrPromise<CommittedTransaction | undefined> {
-    if (this.#isPuttingAside) return this.#onDisk(() => undefined).then(() => this.next(ts));
+    if (this.#isSpilling) return this.#onDisk(() => undefined).then(() => this.next(ts));
     const { first } = this.#queue;
     const { head } = this.#runs;
     if (head !== undefined && (first === undefined || compareTransactions(head, first) <= 0))
@@ -125,15 +125,15 @@ export class TransactionMerge {
     return this.#takeFirst(transaction);
   }
 
-  #putAside(): Promise<void> {
+  #spill(): Promise<void> {
     const changes: GatheredChange[] = [];
     for (let { first } = this.#queue; first !== undefined; { first } = this.#queue) {
       for (const change of this.#takeForSpill(first)) changes.push(change);
     }
-    this.#isPuttingAside = true;
+    this.#isSpilling = true;
     return this.#onDisk(async () => {
       await this.#runs.add(changes);
-      this.#isPuttingAside = false;
+      this.#isSpilling = false;
     });
   }
 
@@ -171,7 +171,7 @@ export class TransactionMerge {
       let sorted: SortedChanges = { source: () => first.next().value ?? nextChange(), close: () => undefined };
       if (hasOrderRecords) sorted = await inRecordedOrderOnDisk(sorted.source, files, maxBytes / 4);
       if (hasImages) sorted = await unfoldLarge(sorted.source, files, maxBytes / 4);
-      return new LargeTransaction({ startTs, commitTs }, sorted.source, sorted.close);
+      return largeTransaction({ startTs, commitTs }, sorted);
     }
     return new SmallTransaction({ startTs, commitTs }, hasOrderRecords ? inRecordedOrder(known) : known, hasImages);
   }

@@ -3,12 +3,18 @@
  * also filters out the ROTATE and FORMAT_DESCRIPTION events with which the resumed dump starts.
  */
 
+import {
+  CHECKSUM_BYTES,
+  EVENT,
+  HEADER_BYTES,
+  MAGIC,
+  POSITION_AT,
+  POSITION_WRAP,
+  TYPE_AT,
+} from '../format/event-types.ts';
 import type { GtidSet } from '../../engine/index.ts';
 import type { DumpRequest } from '../../sql/index.ts';
-import { CHECKSUM_BYTES, EVENT, HEADER_BYTES, MAGIC, POSITION_WRAP } from '../format/event-types.ts';
 
-const TYPE_AT = 4;
-const END_AT = 13;
 const ROTATE_NAME_AT = HEADER_BYTES + 8;
 
 export class DumpPosition {
@@ -46,7 +52,7 @@ export class DumpPosition {
   }
 
   /** Records an event as sent and returns true, unless the client already has it. */
-  isNews(event: Buffer): boolean {
+  recordIfNew(event: Buffer): boolean {
     this.#events++;
     const type = event[TYPE_AT];
     if (this.#isRepeating && (type === EVENT.rotate || type === EVENT.formatDescription)) {
@@ -55,7 +61,7 @@ export class DumpPosition {
     }
     if (type === EVENT.formatDescription) this.#hasDescription = true;
     if (type === EVENT.rotate) this.#rotate(event);
-    else this.#moveTo(event.readUInt32LE(END_AT));
+    else this.#moveTo(event.readUInt32LE(POSITION_AT));
     return true;
   }
 

@@ -26,16 +26,16 @@ export function addBinlogService(server: GrpcServer, log: BinaryLog & Pick<Binlo
   };
   server.add(binlogpb.BinaryLogDefinition, {
     status: ({ at, log: name }) =>
-      answered(ifAvailable(name, () => log.status(at === 0n ? undefined : (at as Ts), name)).then(statusToProto)),
+      withRpcErrors(ifAvailable(name, () => log.status(at === 0n ? undefined : (at as Ts), name)).then(statusToProto)),
     files: async ({ log: wanted }) => {
-      const files = await answered(ifAvailable(wanted, () => log.files(wanted)));
+      const files = await withRpcErrors(ifAvailable(wanted, () => log.files(wanted)));
       return { files: files.map(({ name, bytes }) => ({ name, bytes: BigInt(bytes) })) };
     },
     purge: ({ until }) => {
       if (until === undefined)
         throw new RpcError('invalid-argument', 'the request to purge binlog files has neither a file name nor a time');
       const place = until.$case === 'file' ? { file: until.value } : { beforeMs: Number(until.value) };
-      return answered(ifAvailable('', () => log.purge(place)).then(() => ({})));
+      return withRpcErrors(ifAvailable('', () => log.purge(place)).then(() => ({})));
     },
     showEvents: (stream, { file, position }) => {
       const from = { ...(file === '' ? {} : { file }), ...(position === 0n ? {} : { position: Number(position) }) };
@@ -44,7 +44,7 @@ export function addBinlogService(server: GrpcServer, log: BinaryLog & Pick<Binlo
     },
     dump: (stream, request) => {
       const { file, position, hasGtids, gtids, waits, checksum, heartbeatMs } = request;
-      const client = new DistantClient(stream);
+      const client = new RemoteDumpClient(stream);
       const dump = ifAvailable(file, () =>
         log.dump(
           {
@@ -77,7 +77,7 @@ function statusToProto({ file, position, executed, purged }: LogStatus): binlogp
 }
 
 /** Converts a SqlError to a gRPC status whose message holds the error number, SQLSTATE and text. */
-function answered<T>(answer: Promise<T>): Promise<T> {
+function withRpcErrors<T>(answer: Promise<T>): Promise<T> {
   return answer.catch((error: unknown) => {
     throw error instanceof SqlError ? asStatus(error) : error;
   });
@@ -115,15 +115,15 @@ async function sendLines(
 class Flow<Message> {
   readonly #stream: MessageStream<never, Message>;
   readonly #ended: (() => void)[] = [];
-  #goOn: (() => void) | undefined;
+  #resume: (() => void) | undefined;
   isOver = false;
 
   constructor(stream: MessageStream<never, Message>) {
     this.#stream = stream;
-    stream.onDrain(() => this.#goOn?.());
+    stream.onDrain(() => this.#resume?.());
     stream.onClose(() => {
       this.isOver = true;
-      this.#goOn?.();
+      this.#resume?.();
       for (const ended of this.#ended) ended();
     });
   }
@@ -137,13 +137,13 @@ class Flow<Message> {
   send(message: Message): Promise<void> | undefined {
     if (this.#stream.send(message) || this.isOver) return undefined;
     return new Promise((resolve) => {
-      this.#goOn = resolve;
+      this.#resume = resolve;
     });
   }
 }
 
 /** The dump client that represents a gateway's client. Events that are sent together are batched into one message. */
-class DistantClient implements DumpClient {
+class RemoteDumpClient implements DumpClient {
   readonly #flow: Flow<binlogpb.Events>;
   #events: Uint8Array[] = [];
   #bytes = 0;

@@ -72,7 +72,7 @@ const UNREAD_MS = 60_000;
 /** The maximum number of attempts of a request that finds its node unavailable. */
 const MAX_ATTEMPTS = 5;
 /** How long a dump tries to fail over. Clients disconnect if they receive nothing for too long. */
-const PATIENCE_MS = 20_000;
+const FAILOVER_MS = 20_000;
 const RETRY_MS = 100;
 /** The MySQL errors that mean that a node is unreachable or shutting down. */
 const LOGGING_IMPOSSIBLE = 1598;
@@ -83,7 +83,7 @@ export class RemoteLog implements BinaryLog {
   readonly serverUuid: string;
   readonly #options: RemoteLogOptions;
   readonly #watch: PeriodicTask;
-  readonly #forgetting: PeriodicTask;
+  readonly #noteCleanup: PeriodicTask;
   #node: Node | undefined;
   /** The node that failed last. The search for another begins after it, because its port may still accept connections. */
   #failedAddress = '';
@@ -103,14 +103,14 @@ export class RemoteLog implements BinaryLog {
       notifiedMs: () => (this.#nodePublishes ? LOST_NOTICE_MS : WATCH_MS),
       round: () => this.status().then(() => undefined),
     });
-    this.#forgetting = startNoteCleanup(storage, timers, logger, () => this.#unreadUpTo());
+    this.#noteCleanup = startNoteCleanup(storage, timers, logger, () => this.#unreadUpTo());
     if (isPassive === true) this.close();
     else this.#watch.startNow();
   }
 
   close(): void {
     this.#watch.close();
-    this.#forgetting.close();
+    this.#noteCleanup.close();
     this.#node?.channel.close();
   }
 
@@ -179,9 +179,9 @@ export class RemoteLog implements BinaryLog {
         return;
       } catch (error) {
         if (client.isGone) return;
-        if (sent.events > before) giveUpAtMs = clock.nowMs() + PATIENCE_MS;
+        if (sent.events > before) giveUpAtMs = clock.nowMs() + FAILOVER_MS;
         const mayTryNext = this.#node === undefined && attempt < MAX_ATTEMPTS;
-        if (!mayGoOnElsewhere(error) || (clock.nowMs() > giveUpAtMs && !mayTryNext)) throw error;
+        if (!canFailOver(error) || (clock.nowMs() > giveUpAtMs && !mayTryNext)) throw error;
       }
       await pause(timers, RETRY_MS);
       if (sent.events > 0) next = sent.next(this.written.purged);
@@ -203,7 +203,7 @@ export class RemoteLog implements BinaryLog {
     try {
       for await (const { events } of messagesOf(stream)) {
         for (const event of events) {
-          if (!sent.isNews(Buffer.from(event.buffer, event.byteOffset, event.byteLength))) continue;
+          if (!sent.recordIfNew(Buffer.from(event.buffer, event.byteOffset, event.byteLength))) continue;
           const behind = client.send(event);
           if (behind !== undefined) await behind;
           if (client.isGone) return;
@@ -272,6 +272,6 @@ function isGone(error: unknown): boolean {
   return error instanceof RpcError && error.code === 'unavailable';
 }
 
-function mayGoOnElsewhere(error: unknown): boolean {
+function canFailOver(error: unknown): boolean {
   return error instanceof SqlError && (error.errno === LOGGING_IMPOSSIBLE || error.errno === SERVER_SHUTDOWN);
 }

@@ -3,6 +3,15 @@
  * description, and then the file's events. A slow client delays only its own dump.
  */
 
+import {
+  HEADER_BYTES,
+  LENGTH_AT,
+  MAGIC,
+  POSITION_WRAP,
+  SERVER_ID_AT,
+  TYPE_AT,
+  isGtidEvent,
+} from '../format/event-types.ts';
 import type { TimerHandle, Timers } from '../../base/index.ts';
 import { type GtidSet, sqlErrors } from '../../engine/index.ts';
 import type { DumpClient, DumpRequest } from '../../sql/index.ts';
@@ -10,7 +19,6 @@ import type { LogFiles } from '../files/log-files.ts';
 import { logName } from '../files/log-names.ts';
 import type { LogReader } from '../files/log-reader.ts';
 import { DamagedLog } from '../format/event-reader.ts';
-import { HEADER_BYTES, isGtidEvent, MAGIC, POSITION_WRAP } from '../format/event-types.ts';
 import { readGtid, readGtidHead } from '../format/statement-reader.ts';
 import type { DumpStart } from './dump-start.ts';
 import {
@@ -29,10 +37,6 @@ export interface DumpOptions {
   readonly start: DumpStart;
 }
 
-const TYPE_AT = 4;
-const SERVER_ID_AT = 5;
-const LENGTH_AT = 9;
-
 export class Dump {
   readonly #options: DumpOptions;
   readonly #reader: LogReader;
@@ -46,7 +50,7 @@ export class Dump {
   /** The position after the transactions skipped since the last sent event, or 0 if there are none. */
   #skippedTo = 0;
   /** True if the binlog has grown or the client has disconnected since the last read. */
-  #isNews = false;
+  #hasPendingWakeUp = false;
   #wake: (() => void) | undefined;
   /** The heartbeat timer, which runs while nothing is sent. */
   #alarm: TimerHandle | undefined;
@@ -63,7 +67,7 @@ export class Dump {
   async run(): Promise<void> {
     const { files, client, start } = this.#options;
     const wake = (): void => {
-      this.#isNews = true;
+      this.#hasPendingWakeUp = true;
       this.#wake?.();
     };
     const forget = files.onGrowth(wake);
@@ -112,7 +116,7 @@ export class Dump {
     const { files, client, request } = this.#options;
     while (!client.isGone) {
       const from = this.#reader.position;
-      this.#isNews = false;
+      this.#hasPendingWakeUp = false;
       // A file can still grow until it is rotated, so only a read that starts after the rotation sees its real end.
       const isRotated = (files.files.at(-1)?.number ?? 0) > this.#reader.file;
       const events = await this.#reader.next();
@@ -177,7 +181,7 @@ export class Dump {
   /** Waits until the binlog grows, the client disconnects, or a heartbeat is due, which it then sends. */
   async #more(): Promise<void> {
     this.#startAlarm();
-    if (!this.#isNews && !this.#isOverdue) {
+    if (!this.#hasPendingWakeUp && !this.#isOverdue) {
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
       });

@@ -4,16 +4,15 @@
  * still records its GTID.
  */
 
+import { EVENT, TYPE_AT, isGtidEvent } from '../format/event-types.ts';
 import { sqlErrors } from '../../engine/index.ts';
 import type { DumpClient, DumpRequest } from '../../sql/index.ts';
 import { readEvent } from '../format/event-reader.ts';
-import { EVENT, isGtidEvent } from '../format/event-types.ts';
 import { signEvent } from '../format/place-events.ts';
 import { queryTextAt, readQuery } from '../format/statement-reader.ts';
 
 type StatementFilter = NonNullable<DumpRequest['filterStatement']>;
 
-const TYPE_AT = 4;
 /** Offsets in the body of a QUERY event: the first of its lengths, and the text if all lengths are zero. */
 const [LENGTHS_AT, BARE_TEXT_AT] = [8, 14];
 /** MySQL records the GTID of a single statement only if it commits implicitly. */

@@ -3,14 +3,13 @@
  * TRANSACTION. Events keep their length, because clients compute their position from the lengths.
  */
 
+import { EVENT, HEADER_BYTES, TYPE_AT } from '../format/event-types.ts';
 import type { DumpClient, DumpRequest } from '../../sql/index.ts';
-import { EVENT, HEADER_BYTES } from '../format/event-types.ts';
 import { STATUS } from '../format/events.ts';
 import { mariaDbCollation } from '../format/mariadb.ts';
 import { signEvent } from '../format/place-events.ts';
 import { FilteredClient } from './filtered-client.ts';
 
-const TYPE_AT = 4;
 /** Offsets in a QUERY event: the length of the database name, the length of the status variables, and their start. */
 const [DATABASE_LENGTH_AT, STATUS_LENGTH_AT, STATUS_AT] = [HEADER_BYTES + 8, HEADER_BYTES + 11, HEADER_BYTES + 13];
 /** The sizes of the status variables that may precede the collations, except the catalog, which has a length prefix. */

@@ -1,13 +1,10 @@
 /** The events of a binlog dump that are not in any file, or that are sent in a different form than they are stored. */
 
+import { CHECKSUM_BYTES, EVENT_FLAG, FLAGS_AT, HEADER_BYTES, LENGTH_AT, POSITION_AT } from '../format/event-types.ts';
 import { EventBuffer } from '../format/event-buffer.ts';
-import { CHECKSUM_BYTES, EVENT_FLAG, HEADER_BYTES } from '../format/event-types.ts';
 import { heartbeat, rotate } from '../format/events.ts';
 import { signEvent } from '../format/place-events.ts';
 
-const LENGTH_AT = 9;
-const POSITION_AT = 13;
-const FLAGS_AT = 17;
 /** The offset of the creation time in a format description, after the binlog version (u16) and the server version. */
 const CREATED_AT = HEADER_BYTES + 52;
 

@@ -82,7 +82,7 @@ export function ddlEvent(
   job: StatementRecord,
   commitTs: Ts,
   schema: FollowedSchema,
-  telling: DdlEventOptions,
+  eventOptions: DdlEventOptions,
 ): DdlEvent {
   const { session, query: text } = job;
   const sqlMode = String(session['sql_mode'] ?? '');
@@ -91,8 +91,8 @@ export function ddlEvent(
   if (statement?.kind === 'alter-table' && hasOnlyExtensions(statement))
     return { event: undefined, renaming: undefined };
   // CREATE TABLE … SELECT on an existing table does nothing and is not logged.
-  const isExact = telling.eventFormat >= EXACT_FORMAT;
-  const isIdle = isExact && !telling.hasChanged && statement?.kind === 'create-table';
+  const isExact = eventOptions.eventFormat >= EXACT_FORMAT;
+  const isIdle = isExact && !eventOptions.hasChanged && statement?.kind === 'create-table';
   if (isIdle && statement.as !== undefined) return { event: undefined, renaming: undefined };
   const renamed = statement?.kind === 'alter-table' ? renamingOf(statement, database) : undefined;
   const event: QueryEvent = {
@@ -108,17 +108,17 @@ export function ddlEvent(
     ],
     ddlXid: commitTs,
     defaultCollation: collationId(session['default_collation_for_utf8mb4']),
-    ...(statement === undefined || isUnknown(statement, telling)
+    ...(statement === undefined || isUnknown(statement, eventOptions)
       ? {}
-      : partsOf(statement, { job, database, schema }, telling)),
-    ...(telling.invoker === undefined ? {} : { invoker: accountOf(telling.invoker) }),
-    ...(telling.usesClock === true
+      : partsOf(statement, { job, database, schema }, eventOptions)),
+    ...(eventOptions.invoker === undefined ? {} : { invoker: accountOf(eventOptions.invoker) }),
+    ...(eventOptions.usesClock === true
       ? { timeZone: String(session['time_zone']), microseconds: microsecondsOf(job) }
       : {}),
   };
-  const formed = isExact ? exactly(event, statement, { job, database, schema }, telling) : event;
+  const formed = isExact ? exactly(event, statement, { job, database, schema }, eventOptions) : event;
   return {
-    event: telling.eventFormat >= ZONE_FORMAT ? withReplayHints(formed, statement, job) : formed,
+    event: eventOptions.eventFormat >= ZONE_FORMAT ? withReplayHints(formed, statement, job) : formed,
     renaming: renamed,
   };
 }
@@ -153,7 +153,7 @@ function exactly(
   event: QueryEvent,
   statement: Statement | undefined,
   place: Place,
-  telling: DdlEventOptions,
+  eventOptions: DdlEventOptions,
 ): QueryEvent {
   const { ddlXid, ...rest } = event;
   const { options = 0, increments, locale } = statusVariablesOf(place.job.session);
@@ -164,14 +164,14 @@ function exactly(
     ...(increments === undefined ? {} : { increments }),
     ...(locale === undefined ? {} : { locale }),
   };
-  if (telling.hasRows === true && statement?.kind === 'create-table') {
+  if (eventOptions.hasRows === true && statement?.kind === 'create-table') {
     const { changedDatabases: _, timeZone: __, ...withRows } = exact;
     return { ...withRows, text: filledTableText(statement, place) };
   }
   const isNumbered =
     statement === undefined ||
-    isUnknown(statement, telling) ||
-    (telling.hasChanged ? isTransactional(statement, place) : !UNNUMBERED.has(statement.kind));
+    isUnknown(statement, eventOptions) ||
+    (eventOptions.hasChanged ? isTransactional(statement, place) : !UNNUMBERED.has(statement.kind));
   // Without an XID, store the commit timestamp in a status variable that is irrelevant to the statement.
   return isNumbered ? { ...exact, ddlXid } : { ...exact, changedTables: ddlXid };
 }

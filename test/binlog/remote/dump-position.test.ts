@@ -23,21 +23,21 @@ for (const checksum of ['NONE', 'CRC32', undefined] as const) {
     const sent = new DumpPosition(request);
     const signed = artificialRotate(1, 'binlog.000002', 4);
     const rotate = checksum === undefined ? withoutChecksum(signed) : signed;
-    for (const event of [firstEvent(request), description, rotate]) assert.ok(sent.isNews(event));
+    for (const event of [firstEvent(request), description, rotate]) assert.ok(sent.recordIfNew(event));
     const resumed = firstEvent(sent.next(GtidSet.empty));
     assert.deepEqual(resumed, rotate);
-    sent.isNews(resumed);
+    sent.recordIfNew(resumed);
     assert.equal(sent.next(GtidSet.empty).file, 'binlog.000002');
   });
 
   test(`a dump with checksum ${checksum} that resumes after its first event sends the format description once`, () => {
     const sent = new DumpPosition(request);
-    sent.isNews(firstEvent(request));
+    sent.recordIfNew(firstEvent(request));
     for (const isNew of [true, false]) {
       const next = sent.next(GtidSet.empty);
       assert.deepEqual([next.file, next.position], ['binlog.000001', 748]);
-      sent.isNews(firstEvent(next));
-      assert.equal(sent.isNews(description), isNew);
+      sent.recordIfNew(firstEvent(next));
+      assert.equal(sent.recordIfNew(description), isNew);
     }
   });
 }

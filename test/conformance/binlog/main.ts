@@ -7,7 +7,7 @@
 
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isBinlogFile } from '../../../binlog/index.ts';
+import { MAGIC } from '../../../binlog/index.ts';
 import { rewriteEvents } from './rewrite-events.ts';
 import { isServedBack } from './served-back.ts';
 
@@ -21,7 +21,7 @@ let failed = 0;
 const paths = (await Promise.all(process.argv.slice(2).map(filesOf))).flat();
 for (const path of paths) {
   const file = await readFile(path);
-  if (!isBinlogFile(file)) continue;
+  if (!file.subarray(0, MAGIC.length).equals(MAGIC)) continue;
   try {
     for (const { type, at, original, ours } of rewriteEvents(file)) {
       if (ours.equals(original)) passed++;
