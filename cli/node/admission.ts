@@ -1,5 +1,6 @@
 /** The PD leader's check of a node that wants to join. It precedes any change, so a refused node leaves no trace. */
 
+import { parseAddress } from '../cluster-options.ts';
 import { callOnce, type GrpcChannelOptions, type GrpcServer, nodepb, RpcError } from '../../base/rpc/index.ts';
 import type { ReplicatedPd } from '../../pd/rpc/index.ts';
 import { areTikv } from '../../tikv-lite/index.ts';
@@ -27,6 +28,14 @@ export async function checkAddress(
   } catch (error) {
     if (!(error instanceof RpcError)) throw error;
     cause = error.message;
+  }
+  if (cause.includes('certificate is for another host')) {
+    const { host } = parseAddress(address);
+    const remedy = `create one with \`shoal cert node NAME ${host}\`, or give one of its hosts in --advertise-addr`;
+    throw new RpcError(
+      'unavailable',
+      `the certificate of the node at ${address} was not issued for ${host}; ${remedy}`,
+    );
   }
   throw new RpcError(
     'unavailable',

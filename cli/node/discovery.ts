@@ -27,6 +27,13 @@ function copiedDirectory(evidence: string): ConfigError {
   return new ConfigError(`the data directory is a copy or is outdated: ${evidence}. Join with an empty --data-dir`);
 }
 
+/** gRPC takes the greeting of a MySQL port for a broken HTTP/2 frame, and TLS for a server without encryption. */
+function joinFailure({ message }: RpcError): string {
+  const remedy = '--join takes the --addr of a node, not its MySQL or status port';
+  if (message.includes('Protocol error')) return `this port speaks another protocol; ${remedy}`;
+  return message.includes('does not use TLS') ? `${message}; ${remedy}` : message;
+}
+
 export class Discovery {
   readonly #grpc: GrpcServer;
   readonly #links: RoleServer['links'];
@@ -104,7 +111,7 @@ export class Discovery {
     const failures = results.flatMap((result, at) => {
       if (result.status === 'fulfilled') return [];
       if (!(result.reason instanceof RpcError)) throw result.reason;
-      return [`cannot join through ${others[at]}: ${result.reason.message}`];
+      return [`cannot join through ${others[at]}: ${joinFailure(result.reason)}`];
     });
     const [found, ...more] = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
     if (more.some((plan) => plan.clusterId !== found?.clusterId))

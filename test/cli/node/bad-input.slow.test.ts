@@ -1,5 +1,6 @@
 /** Tests the mistakes and accidents of joining a cluster, with real nodes. */
 
+import { issueCertificate, tlsFlags } from '../../../cli/certificates/certificate-directory.ts';
 import assert from 'node:assert/strict';
 import { cpSync, existsSync } from 'node:fs';
 import { test } from 'node:test';
@@ -35,6 +36,24 @@ test('a node that cannot join names the cause, and changes neither the cluster n
   }
   await c.server().fails(/belongs to a node of a cluster/);
   assert.deepEqual(await a.column(ROLES), [4]);
+});
+
+test('a node whose --join is a MySQL port says which address to give instead', async (context) => {
+  const [a, b] = await openSites(context);
+  await a.server().ready();
+  await prepareCertificates(a.directory);
+  const [port] = await a.column('SELECT @@port');
+  for (const tls of [[], flagsFor(a.directory, 'node')]) {
+    await b.node('--join', `127.0.0.1:${port}`, ...tls).prints(/takes the --addr of a node, not its MySQL/);
+    await b.end();
+  }
+});
+
+test('a node whose certificate is for another host names the host that it lacks', async (context) => {
+  const [a, { directory }] = await openSites(context);
+  await issueCertificate(directory, { kind: 'ca', name: 'ca' });
+  await issueCertificate(directory, { kind: 'node', name: 'node', hosts: ['other.example'] });
+  await a.node(...tlsFlags(directory, 'node')).prints(/not issued for 127\.0\.0\.1; create one with/);
 });
 
 test('a copy of a data directory cannot join the cluster of its original', async (context) => {
