@@ -2,8 +2,8 @@
  * Runs BACKUP and RESTORE for the SQL layer, one job at a time on each server, and keeps a history of the recent jobs.
  */
 
+import { messageOf, physicalMsOf, type Env, type Logger, type Ts } from '../base/index.ts';
 import { type JobControl } from './worker-pool.ts';
-import { type Env, type Logger, physicalMsOf, type Ts } from '../base/index.ts';
 import { PdError } from '../pd/index.ts';
 import {
   type BackupOptions,
@@ -63,10 +63,6 @@ function progressOf(options: BackupOptions | RestoreOptions, record: Writable<Ba
     checkInterrupted: () => options.checkInterrupted(),
     progress: (bytes, share) => Object.assign(record, { bytes, progress: share }),
   };
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
 
 /** Converts PD and transaction errors to BackupError, because they are expected failures and not bugs. */

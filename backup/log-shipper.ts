@@ -6,6 +6,16 @@
  */
 
 import {
+  PeriodicTask,
+  composeTs,
+  messageOf,
+  physicalMsOf,
+  reportIfBug,
+  type Env,
+  type KvPair,
+  type Logger,
+} from '../base/index.ts';
+import {
   addSettings,
   logFolder,
   readSettings,
@@ -14,15 +24,6 @@ import {
   type SettingsFile,
   writeShipped,
 } from './shipped-log.ts';
-import {
-  composeTs,
-  type Env,
-  type KvPair,
-  type Logger,
-  PeriodicTask,
-  physicalMsOf,
-  reportIfBug,
-} from '../base/index.ts';
 import { LogCopy, MAGIC } from '../binlog/index.ts';
 import {
   type BinaryLog,
@@ -321,7 +322,7 @@ export class LogShipper {
       this.#failed = undefined;
       this.#failures = 0;
     } catch (error) {
-      const message = error instanceof Error ? error.message : String(error);
+      const message = messageOf(error);
       // The cluster is unreachable, so the current uploader keeps its role.
       if (error instanceof TransactionError) return;
       // A reset of the binlog or a failover of the binlog server resolves by the next round, so a single failure is not

@@ -87,6 +87,7 @@ export { SeededRandom } from './env/seeded-random.ts';
 export type { Thread, ThreadPort, ThreadStart, Threads } from './env/threads.ts';
 export { type SpanOptions, TRACE_PARENT_BYTES, type Tracer, traceParentOf } from './env/trace.ts';
 export { unavailableInBrowser } from './env/unavailable.ts';
+export { messageOf } from './error-message.ts';
 export { ExpectedError } from './expected-error.ts';
 export {
   type ActiveFeatures,

@@ -4,10 +4,11 @@
  */
 
 import {
-  assert,
   NEWEST_FEATURE_VERSION,
   NO_TS,
   PeriodicTask,
+  assert,
+  messageOf,
   pause,
   reportIfBug,
   type Timers,
@@ -295,7 +296,7 @@ export class BinlogNode implements BinaryLog {
       if (running === undefined) throw new Error('the binlog is still being opened');
       return running.served;
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = messageOf(error);
       throw sqlErrors.binlogLoggingImpossible(`the binlog is not being written: ${reason}`);
     }
   }

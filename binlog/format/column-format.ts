@@ -108,10 +108,10 @@ const LONG_TEXTS = {
 } as const;
 
 const MICROS_PER_SECOND = 1_000_000;
-const TWO_24 = 2 ** 24;
+export const TWO_24 = 2 ** 24;
 /** Added to TIME and DATETIME values, so that their bytes sort like the values. */
-const TIME_OFFSET = 0x80_0000;
-const DATETIME_OFFSET = 0x80_0000_0000;
+export const TIME_OFFSET = 0x80_0000;
+export const DATETIME_OFFSET = 0x80_0000_0000;
 
 /** Returns the format of a column. `declared` is set for types that are stored as plain bytes (VECTOR and geometry). */
 export function columnFormat(type: FieldType, declared?: string): ColumnFormat {

@@ -12,13 +12,11 @@ import {
   MICROS_PER_SECOND,
   sqlErrors,
 } from '../../engine/index.ts';
+import { DATETIME_OFFSET, TIME_OFFSET, TWO_24 } from './column-format.ts';
 
 export type ValueReader = (reader: ByteReader) => Datum;
 
 const INTEGER_BYTES = { tinyint: 1, smallint: 2, mediumint: 3, int: 4 } as const;
-const TWO_24 = 2 ** 24;
-const TIME_OFFSET = 0x80_0000;
-const DATETIME_OFFSET = 0x80_0000_0000;
 
 /**
  * Returns the decoder of a column. `metadata` comes from the TABLE_MAP event and has the sizes that `type` may lack.

@@ -1,8 +1,16 @@
 /** Loads the certificates for mutual TLS, reloads them when their files change, and logs TLS failures. */
 
+import {
+  ConfigError,
+  PeriodicTask,
+  messageOf,
+  reportIfBug,
+  type Env,
+  type Logger,
+  type Opened,
+} from '../../base/index.ts';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
-import { ConfigError, type Env, type Logger, type Opened, PeriodicTask, reportIfBug } from '../../base/index.ts';
 import { type RpcCertificates, RpcSecurity, type TlsFailure, validityProblem } from '../../base/rpc/index.ts';
 import type { Config } from '../config.ts';
 
@@ -13,10 +21,6 @@ const RELOAD_INTERVAL_MS = 5000;
 /** Peers reconnect several times per second, so the same failure is logged only once in this period. */
 const QUIET_MS = 60_000;
 const MAX_FAILURES_PER_PERIOD = 100;
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}
 
 /** Throws ConfigError if a file is missing or invalid, or if the certificate cannot be used now. */
 async function readCertificates({ disk, clock }: Env, settings: Settings): Promise<RpcCertificates> {

@@ -1,6 +1,6 @@
 /** The views that come from all processes of the cluster: its status, its graphs and its heat map. */
 
-import { defined, type Env, reportIfBug } from '../../base/index.ts';
+import { defined, messageOf, reportIfBug, type Env } from '../../base/index.ts';
 import { healthOf, type Problem, problem } from '../../pd/index.ts';
 import { type DetailRequest, type MemberReport, type SqlLayer, tablesById } from '../../sql/index.ts';
 import type { HeatMap, History, Member, Status } from '../reports/api.ts';
@@ -52,12 +52,7 @@ export class ClusterMonitor {
   async status(ownFailure: Promise<string | undefined>): Promise<ClusterStatus> {
     const { found, members, load } = await this.#status.get().catch(
       (error: unknown): Survey => ({
-        found: [
-          problem(
-            'server-unavailable',
-            `The members are shown as last seen: ${error instanceof Error ? error.message : String(error)}`,
-          ),
-        ],
+        found: [problem('server-unavailable', `The members are shown as last seen: ${messageOf(error)}`)],
         members: this.#lastMembers.map(unknown),
         load: loadOf([]),
       }),

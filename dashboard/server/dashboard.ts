@@ -5,6 +5,7 @@
  * root can look and kill statements. Anything else that runs SQL needs a login.
  */
 
+import { DiskError, messageOf, reportIfBug, type Address, type Env } from '../../base/index.ts';
 import { fileURLToPath } from 'node:url';
 import type { Context, Hono } from 'hono';
 import { bodyLimit } from 'hono/body-limit';
@@ -12,7 +13,6 @@ import { html } from 'hono/html';
 import { HTTPException } from 'hono/http-exception';
 import type { ContentfulStatusCode } from 'hono/utils/http-status';
 import { z } from 'zod';
-import { type Address, DiskError, type Env, reportIfBug } from '../../base/index.ts';
 import { SqlError } from '../../engine/index.ts';
 import type { MySqlServer, SqlLayer } from '../../sql/index.ts';
 import { type Actions, type Jobs, LOGIN_REQUIRED, SESSION_HEADER, TOKEN_HEADER, type Views } from '../reports/api.ts';
@@ -75,7 +75,7 @@ function page(token: string): ReturnType<typeof html> {
 function failure(context: Context, error: unknown): Response {
   if (error instanceof HTTPException) return error.getResponse();
   if (error instanceof SqlError) return context.text(errorText(error), 409);
-  return context.text(error instanceof Error ? error.message : String(error), 503);
+  return context.text(messageOf(error), 503);
 }
 
 function loginRequired(): HTTPException {
