@@ -2,8 +2,7 @@
  * Runs BACKUP and RESTORE for the SQL layer, one job at a time on each server, and keeps a history of the recent jobs.
  */
 
-import { messageOf, physicalMsOf, type Env, type Logger, type Ts } from '../base/index.ts';
-import { type JobControl } from './worker-pool.ts';
+import { type Env, type Logger, messageOf, physicalMsOf, type Ts } from '../base/index.ts';
 import { PdError } from '../pd/index.ts';
 import {
   type BackupOptions,
@@ -35,6 +34,7 @@ import { requireEmpty, restoreCopy } from './restore.ts';
 import { wallTimeReached } from './shipped-log.ts';
 import { type GcHold, takeBackup } from './take-backup.ts';
 import { BackupError, type BackupTarget } from './target.ts';
+import type { JobControl } from './worker-pool.ts';
 
 export interface BackupServiceOptions {
   readonly env: Env;

@@ -2,14 +2,14 @@
 
 import {
   DamagedLog,
-  LENGTH_AT,
-  MAGIC,
   gtidText,
   isGtidEvent,
-  readEvents,
-  readGtid,
+  LENGTH_AT,
+  MAGIC,
   type ReadEvent,
   type ReadGtid,
+  readEvents,
+  readGtid,
 } from '../binlog/index.ts';
 import type { RestoreOptions } from '../sql/index.ts';
 import type { LogPlace } from './layout.ts';

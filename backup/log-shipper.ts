@@ -6,24 +6,15 @@
  */
 
 import {
-  PeriodicTask,
   composeTs,
-  messageOf,
-  physicalMsOf,
-  reportIfBug,
   type Env,
   type KvPair,
   type Logger,
+  messageOf,
+  PeriodicTask,
+  physicalMsOf,
+  reportIfBug,
 } from '../base/index.ts';
-import {
-  addSettings,
-  logFolder,
-  readSettings,
-  readShipped,
-  type SettingsAt,
-  type SettingsFile,
-  writeShipped,
-} from './shipped-log.ts';
 import { LogCopy, MAGIC } from '../binlog/index.ts';
 import {
   type BinaryLog,
@@ -47,6 +38,15 @@ import {
 } from './log-record.ts';
 import { openTarget } from './open-target.ts';
 import { withoutTemporaryCredentials } from './s3/s3-location.ts';
+import {
+  addSettings,
+  logFolder,
+  readSettings,
+  readShipped,
+  type SettingsAt,
+  type SettingsFile,
+  writeShipped,
+} from './shipped-log.ts';
 import { BackupError, type BackupTarget } from './target.ts';
 
 export interface LogShipperOptions {

@@ -3,9 +3,9 @@
  * snapshot backup.
  */
 
-import { quoteString } from '../parser/index.ts';
 import { MAGIC, SourceDecoder } from '../binlog/index.ts';
 import { GtidSet, parseGtid } from '../engine/index.ts';
+import { quoteString } from '../parser/index.ts';
 import {
   type AppliedLog,
   ApplyFailure,

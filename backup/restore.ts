@@ -3,7 +3,6 @@
  * so the data becomes visible atomically.
  */
 
-import { WorkerPool, type JobControl } from './worker-pool.ts';
 import {
   assert,
   type Key,
@@ -30,6 +29,7 @@ import { blocksOf } from './copied-file.ts';
 import type { Manifest } from './layout.ts';
 import { rangeOf } from './plan.ts';
 import { BackupError, type BackupTarget } from './target.ts';
+import { type JobControl, WorkerPool } from './worker-pool.ts';
 
 export interface RestorePlace {
   readonly timers: Timers;

@@ -6,7 +6,6 @@
  * long as that snapshot has not been garbage collected.
  */
 
-import { WorkerPool, type JobControl } from './worker-pool.ts';
 import {
   type Clock,
   type KeyRange,
@@ -50,6 +49,7 @@ import { secretRange } from './log-record.ts';
 import { planRanges, rangeOf, rangesWithin, rangesWithout } from './plan.ts';
 import { isSameScope, type Scope, scopeText } from './scope.ts';
 import { BackupError, type BackupTarget } from './target.ts';
+import { type JobControl, WorkerPool } from './worker-pool.ts';
 
 /** Prevents garbage collection of the versions that a snapshot reads. */
 export interface GcHold {

@@ -4,11 +4,11 @@
  */
 
 import {
+  assert,
+  messageOf,
   NEWEST_FEATURE_VERSION,
   NO_TS,
   PeriodicTask,
-  assert,
-  messageOf,
   pause,
   reportIfBug,
   type Timers,

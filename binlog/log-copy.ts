@@ -3,7 +3,9 @@
  * request the dump with event checksums enabled.
  */
 
+import type { DumpClient, LogPosition } from '../sql/index.ts';
 import { FILE_FLAGS_AT } from './files/listed-files.ts';
+import { logName, logNumber } from './files/log-names.ts';
 import {
   CHECKSUM_BYTES,
   EVENT,
@@ -14,8 +16,6 @@ import {
   POSITION_AT,
   TYPE_AT,
 } from './format/event-types.ts';
-import type { DumpClient, LogPosition } from '../sql/index.ts';
-import { logName, logNumber } from './files/log-names.ts';
 
 export interface LogCopyOptions {
   /** Durably writes `bytes` to a file at `position`. Calls never overlap. */

@@ -4,7 +4,6 @@
  * timestamp, and generates the events after that itself.
  */
 
-import { ignoreDamage } from './format/event-reader.ts';
 import { composeTs, DiskError, physicalMsOf, type Ts } from '../base/index.ts';
 import { sqlErrors } from '../engine/index.ts';
 import {
@@ -21,6 +20,7 @@ import { readCheckpoint, writeCheckpoint } from './files/checkpoint.ts';
 import type { Files } from './files/corruption-scan.ts';
 import { logName, logNumber } from './files/log-names.ts';
 import { stateAtPosition } from './files/lost-checkpoint.ts';
+import { ignoreDamage } from './format/event-reader.ts';
 import { EVENT, isGtidEvent, MAGIC } from './format/event-types.ts';
 import { LogCopy } from './log-copy.ts';
 

@@ -3,9 +3,9 @@
  * work. `verify` reads the backup directly. The server's sql_mode is unknown, so quotes in strings are doubled.
  */
 
-import { quoteIdentifier, quoteShownString } from '../parser/quoting.ts';
 import { resolve } from 'node:path';
 import { type Command, InvalidArgumentError, Option } from 'commander';
+import { quoteIdentifier, quoteShownString } from '../parser/quoting.ts';
 import { type LoginFlags, withLoginFlags } from './shell/login-flags.ts';
 
 interface KeyFlags {

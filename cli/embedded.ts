@@ -1,10 +1,9 @@
 /** The single-process server of `shoal start`: one store, PD, the binlog and the SQL layer. */
 
-import { endLog, gcLimitOf, openBinlogNode, type BinlogNode } from '../binlog/index.ts';
-import { type ProcessParts, type RunningRole } from './run-role.ts';
 import { join } from 'node:path';
 import { LocalGcHold } from '../backup/index.ts';
 import { type Env, MemoryDisk, type Metrics, type Opened } from '../base/index.ts';
+import { type BinlogNode, endLog, gcLimitOf, openBinlogNode } from '../binlog/index.ts';
 import { HeatHistory } from '../dashboard/index.ts';
 import {
   clusterViewOf,
@@ -20,11 +19,12 @@ import {
   type Store,
   storeMemoryOptions,
 } from '../tikv-lite/index.ts';
-import { registerBinlogMetrics } from './status/binlog-metrics.ts';
 import { lockDirectory } from './cluster-options.ts';
 import type { Config } from './config.ts';
+import type { ProcessParts, RunningRole } from './run-role.ts';
 import { scheduleOf, splitLimitsOf } from './schedule-options.ts';
 import { openSqlFrontEnd } from './sql-front-end.ts';
+import { registerBinlogMetrics } from './status/binlog-metrics.ts';
 import { registerHealthMetric } from './status/health-metric.ts';
 import { exportMetric } from './status/metric-definitions.ts';
 import { registerStoreMetrics } from './status/store-metrics.ts';

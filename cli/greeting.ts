@@ -1,7 +1,7 @@
 /** The message with which a server that is ready tells the user how to connect. */
 
-import { addressText } from './cluster-options.ts';
 import type { Address } from '../base/index.ts';
+import { addressText } from './cluster-options.ts';
 
 const DEFAULT: Address = { host: '127.0.0.1', port: 4000 };
 

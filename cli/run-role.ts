@@ -3,19 +3,19 @@
  * listens on, and shuts it down gracefully on a signal.
  */
 
+import { isatty } from 'node:tty';
 import {
-  Opened,
-  RECOVERED_BUG,
-  createLogger,
-  paceHeap,
-  realEnv,
-  reportBugsTo,
   type Address,
+  createLogger,
   type Env,
   type Logger,
   type MemoryBudget,
+  Opened,
+  paceHeap,
+  RECOVERED_BUG,
+  realEnv,
+  reportBugsTo,
 } from '../base/index.ts';
-import { isatty } from 'node:tty';
 import type { Config, ServerCommand } from './config.ts';
 import { memorySettings } from './memory-settings.ts';
 import { whenNpmIsGone } from './started-by-npm.ts';

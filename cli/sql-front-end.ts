@@ -3,7 +3,6 @@
  * gateway share this code.
  */
 
-import { type ProcessParts, type RunningRole } from './run-role.ts';
 import { join, resolve } from 'node:path';
 import type { GcHold } from '../backup/index.ts';
 import { BackupService } from '../backup/index.ts';
@@ -46,6 +45,7 @@ import { serverGreeting } from './greeting.ts';
 import { columnarSettings, helperSettings } from './helper-settings.ts';
 import { runInitScript } from './init-script.ts';
 import { type OwnMember, ownReport } from './members/own-report.ts';
+import type { ProcessParts, RunningRole } from './run-role.ts';
 import { MEGABYTE } from './schedule-options.ts';
 import { secureFolder } from './secure-folder.ts';
 import { exportMetric } from './status/metric-definitions.ts';

@@ -3,15 +3,6 @@
  * directory. Applications use it through the `Shoal` class, whose `reset` method replaces the instance with a new one.
  */
 
-import {
-  SessionDecoder,
-  SourceDecoder,
-  endLog,
-  gcLimitOf,
-  hasLog,
-  openBinlogNode,
-  type BinlogNode,
-} from '../binlog/index.ts';
 import { join } from 'node:path';
 import {
   createLogger,
@@ -27,6 +18,15 @@ import {
   type ValueOrPromise,
   version,
 } from '../base/index.ts';
+import {
+  type BinlogNode,
+  endLog,
+  gcLimitOf,
+  hasLog,
+  openBinlogNode,
+  SessionDecoder,
+  SourceDecoder,
+} from '../binlog/index.ts';
 import type { TimestampOracle } from '../pd/index.ts';
 import { MySqlServer, type MysqlVersion, openSql, type SessionFactory, type SqlLayer } from '../sql/index.ts';
 import {

@@ -1,8 +1,8 @@
 /** The table that an import creates or adds to, and the statements for it. */
 
-import { STREAM_END_MARKER, quoteIdentifier, quoteQualified, quoteString } from '../parser/index.ts';
 import { Readable } from 'node:stream';
 import type { Connection, ResultSetHeader } from 'mysql2/promise';
+import { quoteIdentifier, quoteQualified, quoteString, STREAM_END_MARKER } from '../parser/index.ts';
 import type { NamedType, PlannedColumn, TableColumn } from './columns/plan.ts';
 import { CHUNK_BYTES } from './limits.ts';
 import { ImportError, type Settings } from './reading.ts';

@@ -1,7 +1,7 @@
 /** Copies accounts and roles with their password hashes, grants and default roles. */
 
-import { quoteAccount, quoteString } from '../parser/index.ts';
 import { SqlError } from '../engine/index.ts';
+import { quoteAccount, quoteString } from '../parser/index.ts';
 import { isInternalAccount, parseSqlMode, selectedText, selectsAccount } from '../sql/index.ts';
 import type { Connection } from './connection.ts';
 import { ERRNO, hasErrno, ServerError, unlessErrno } from './errors.ts';

@@ -1,7 +1,7 @@
 /** The checks before anything is copied. They collect all problems, so that the user can solve them at once. */
 
-import { quoteAccount, quoteString } from '../parser/index.ts';
 import { counted } from '../base/index.ts';
+import { quoteAccount, quoteString } from '../parser/index.ts';
 import { isSystemDatabase, selectsDatabase, selectsObject } from '../sql/index.ts';
 import { readAccounts } from './accounts.ts';
 import type { Connection } from './connection.ts';

@@ -18,7 +18,7 @@ import {
   showCreateTable,
   type Table,
 } from './schema.ts';
-import { plainName, sqlName, replaceInBytes } from './sql-text.ts';
+import { plainName, replaceInBytes, sqlName } from './sql-text.ts';
 import { createObject, dropObjects } from './target-schema.ts';
 
 type SchemaObject = Table | Program;

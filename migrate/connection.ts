@@ -1,9 +1,9 @@
 /** A connection to the source or the target. Values arrive as the bytes that the server stores, without conversion. */
 
-import { quoteString } from '../parser/index.ts';
 import type { Readable } from 'node:stream';
 import type { Connection as CoreConnection, FieldPacket, ResultSetHeader } from 'mysql2';
 import type { Connection as Driver } from 'mysql2/promise';
+import { quoteString } from '../parser/index.ts';
 import { MigrationError, ServerError } from './errors.ts';
 import type { Login, MigrationHost } from './options.ts';
 

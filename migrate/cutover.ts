@@ -1,7 +1,7 @@
 /** Ends a migration: the target takes over, and the user gets the statements that make the source follow it. */
 
-import { quoteAccount, quoteString } from '../parser/index.ts';
 import { counted, pause } from '../base/index.ts';
+import { quoteAccount, quoteString } from '../parser/index.ts';
 import { selectsObject } from '../sql/index.ts';
 import { removeChannel, restartChannel, waitForPosition } from './channel.ts';
 import { compareServers } from './compare.ts';

@@ -4,7 +4,7 @@ import { quoteString } from '../parser/index.ts';
 import { type Selection, selectsDatabase, selectsObject } from '../sql/index.ts';
 import type { Connection, RawRow } from './connection.ts';
 import { ERRNO, hasErrno, ServerError, unlessErrno } from './errors.ts';
-import { plainName, type QualifiedName, sqlName, replaceInBytes } from './sql-text.ts';
+import { plainName, type QualifiedName, replaceInBytes, sqlName } from './sql-text.ts';
 
 export type ObjectKind = 'TABLE' | 'FUNCTION' | 'PROCEDURE' | 'VIEW' | 'TRIGGER' | 'EVENT';
 

@@ -19,7 +19,7 @@ import {
   showCreateTable,
   type Table,
 } from './schema.ts';
-import { sqlName, replaceInBytes } from './sql-text.ts';
+import { replaceInBytes, sqlName } from './sql-text.ts';
 import { loadFingerprints, saveFingerprint } from './state.ts';
 
 const ENABLED_EVENT = /^(.*? ON COMPLETION (?:NOT )?PRESERVE )(?:ENABLE|DISABLE ON REPLICA)\b/s;

@@ -6,7 +6,6 @@
  * tables and replays the binlog, so that neither the original names nor a half-replayed state appear in the cluster.
  */
 
-import { type JobControl } from '../worker-pool.ts';
 import { Task } from '../../base/index.ts';
 import { BackedUpSchema, definitionRanges, type ObjectRestoreOptions } from '../../sql/index.ts';
 import type { Manifest } from '../layout.ts';
@@ -14,6 +13,7 @@ import type { LogToReplay } from '../log-cursor.ts';
 import { applyBackedUpLog, timeText } from '../replay.ts';
 import type { RestorePlace } from '../restore.ts';
 import type { BackupTarget } from '../target.ts';
+import type { JobControl } from '../worker-pool.ts';
 import { NeededTables } from './needed-tables.ts';
 import { neededTablesFilter } from './needed-tables-filter.ts';
 import { type ScratchOptions, withScratchServer } from './scratch-server.ts';

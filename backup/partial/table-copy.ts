@@ -1,6 +1,5 @@
 /** Copies the rows and index entries of single tables out of a backup or a scratch server, under new table ids. */
 
-import { WorkerPool, type JobControl } from '../worker-pool.ts';
 import type { Key, KeyRange, KvPair, TableId } from '../../base/index.ts';
 import { isRecordKey, keyUnder, storedIds, tableIdOfKey, tablePrefix } from '../../engine/index.ts';
 import { dataRanges, type TableCopy } from '../../sql/index.ts';
@@ -10,6 +9,7 @@ import type { Manifest } from '../layout.ts';
 import { rangeOf } from '../plan.ts';
 import { type RestorePlace, spread, writeRows } from '../restore.ts';
 import type { BackupTarget } from '../target.ts';
+import { type JobControl, WorkerPool } from '../worker-pool.ts';
 
 const PAGE_PAIRS = 4096;
 

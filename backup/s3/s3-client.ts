@@ -3,9 +3,9 @@
  * limited number of times with exponential backoff. Other failures are thrown as BackupError.
  */
 
-import { LruCache, pause, type Env } from '../../base/index.ts';
 import { createHash } from 'node:crypto';
 import { AwsV4Signer } from 'aws4fetch';
+import { type Env, LruCache, pause } from '../../base/index.ts';
 import { BackupError } from '../target.ts';
 import { SourceUnavailableError } from './credential-sources.ts';
 import { RenewedCredentials } from './renewed-credentials.ts';

@@ -6,11 +6,11 @@
  * short transactions over many tables, which fills the key samples of the heat map.
  */
 
-import { Opened, createLogger, defined, loadConfig, realEnv } from '../../base/index.ts';
 import type { Profiler } from 'node:inspector';
 import { Session } from 'node:inspector/promises';
 import { parseArgs } from 'node:util';
 import { type Connection, createConnection } from 'mysql2/promise';
+import { createLogger, defined, loadConfig, Opened, realEnv } from '../../base/index.ts';
 import { configSchema } from '../../cli/config.ts';
 import { openEmbeddedCluster } from '../../cli/embedded.ts';
 import { memorySettings } from '../../cli/memory-settings.ts';

@@ -4,8 +4,8 @@
  * regenerated, byte for byte, from the MVCC versions in the store.
  */
 
-import { physicalMsOf, reportIfBug, type Disk, type Ts } from '../../base/index.ts';
 import { crc32 } from 'node:zlib';
+import { type Disk, physicalMsOf, reportIfBug, type Ts } from '../../base/index.ts';
 import { GtidSet } from '../../engine/index.ts';
 import { type BinlogSettings, CASCADE_FORMAT } from '../../sql/index.ts';
 import { DamagedLog } from '../format/event-reader.ts';

@@ -9,7 +9,6 @@
  * same positions.
  */
 
-import { secondsOf, type Checkpoint } from './checkpoint.ts';
 import {
   assert,
   type Clock,
@@ -37,6 +36,7 @@ import { MAGIC } from '../format/event-types.ts';
 import { formatDescription, gtid, previousGtids, rotate } from '../format/events.ts';
 import { placeEvents } from '../format/place-events.ts';
 import type { LogEntry } from '../translate/log-entry.ts';
+import { type Checkpoint, secondsOf } from './checkpoint.ts';
 import { Checkpointer } from './checkpointer.ts';
 import { findDamage } from './corruption-scan.ts';
 import { Dependencies } from './dependencies.ts';

@@ -3,6 +3,9 @@
  * share. Older ones come from disk and have their checksums verified.
  */
 
+import { crc32 } from 'node:zlib';
+import { type Disk, type DiskFile, isPromise, type ValueOrPromise } from '../../base/index.ts';
+import { DamagedLog } from '../format/event-reader.ts';
 import {
   CHECKSUM_BYTES,
   EVENT,
@@ -12,9 +15,6 @@ import {
   POSITION_WRAP,
   TYPE_AT,
 } from '../format/event-types.ts';
-import { crc32 } from 'node:zlib';
-import { type Disk, type DiskFile, isPromise, type ValueOrPromise } from '../../base/index.ts';
-import { DamagedLog } from '../format/event-reader.ts';
 import { checksumOf } from '../format/place-events.ts';
 import { logName } from './log-names.ts';
 

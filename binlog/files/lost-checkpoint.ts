@@ -6,11 +6,11 @@
  * whether other transactions were committed in that second too.
  */
 
-import { ignoreDamage } from '../format/event-reader.ts';
-import { secondsOf, type Checkpoint } from './checkpoint.ts';
-import { type Disk, type Ts } from '../../base/index.ts';
+import type { Disk, Ts } from '../../base/index.ts';
 import { GtidSet } from '../../engine/index.ts';
 import type { BinlogSettings, BinlogStart } from '../../sql/index.ts';
+import { ignoreDamage } from '../format/event-reader.ts';
+import { type Checkpoint, secondsOf } from './checkpoint.ts';
 import { fileNumbers, type ListedFile, readHead } from './listed-files.ts';
 import { LogReader } from './log-reader.ts';
 import { GtidRuns, visitTransactions } from './logged-transactions.ts';

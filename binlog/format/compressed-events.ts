@@ -1,10 +1,10 @@
 /** Decompresses MySQL's TRANSACTION_PAYLOAD events (zstd) and MariaDB's compressed events (zlib). */
 
-import { HEADER_BYTES, LENGTH_AT } from './event-types.ts';
 import { inflateSync } from 'node:zlib';
 import { Decompress } from 'fzstd';
 import { ByteReader } from '../../base/index.ts';
 import { DamagedLog } from './event-reader.ts';
+import { HEADER_BYTES, LENGTH_AT } from './event-types.ts';
 import { readPacked } from './table-reader.ts';
 
 const PAYLOAD_FIELD = { end: 0, compression: 2 } as const;

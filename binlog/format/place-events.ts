@@ -1,5 +1,7 @@
 /** Fills in the parts of an event that depend on its location in a file: the end position and the checksum. */
 
+import { crc32 } from 'node:zlib';
+import { partOf } from '../../base/index.ts';
 import {
   CHECKSUM_BYTES,
   EVENT,
@@ -10,8 +12,6 @@ import {
   POSITION_WRAP,
   TYPE_AT,
 } from './event-types.ts';
-import { crc32 } from 'node:zlib';
-import { partOf } from '../../base/index.ts';
 
 /** Fills in the positions and checksums of the events, which start at `position`. Returns the position after them. */
 export function placeEvents(events: Buffer, position: number): number {

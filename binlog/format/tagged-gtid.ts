@@ -3,9 +3,9 @@
  * message, the id of the last field that a reader must know, and then each field after its id. Every integer has a variable length.
  */
 
-import { CHECKSUM_BYTES, HEADER_BYTES } from './event-types.ts';
 import { assert, ByteReader } from '../../base/index.ts';
 import { gtidTagBytes, readGtidTag } from '../../engine/index.ts';
+import { CHECKSUM_BYTES, HEADER_BYTES } from './event-types.ts';
 import type { GtidEvent } from './events.ts';
 import type { ReadGtid } from './statement-reader.ts';
 

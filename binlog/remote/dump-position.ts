@@ -3,6 +3,8 @@
  * also filters out the ROTATE and FORMAT_DESCRIPTION events with which the resumed dump starts.
  */
 
+import type { GtidSet } from '../../engine/index.ts';
+import type { DumpRequest } from '../../sql/index.ts';
 import {
   CHECKSUM_BYTES,
   EVENT,
@@ -12,8 +14,6 @@ import {
   POSITION_WRAP,
   TYPE_AT,
 } from '../format/event-types.ts';
-import type { GtidSet } from '../../engine/index.ts';
-import type { DumpRequest } from '../../sql/index.ts';
 
 const ROTATE_NAME_AT = HEADER_BYTES + 8;
 

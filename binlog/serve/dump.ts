@@ -3,15 +3,6 @@
  * description, and then the file's events. A slow client delays only its own dump.
  */
 
-import {
-  HEADER_BYTES,
-  LENGTH_AT,
-  MAGIC,
-  POSITION_WRAP,
-  SERVER_ID_AT,
-  TYPE_AT,
-  isGtidEvent,
-} from '../format/event-types.ts';
 import type { TimerHandle, Timers } from '../../base/index.ts';
 import { type GtidSet, sqlErrors } from '../../engine/index.ts';
 import type { DumpClient, DumpRequest } from '../../sql/index.ts';
@@ -19,6 +10,15 @@ import type { LogFiles } from '../files/log-files.ts';
 import { logName } from '../files/log-names.ts';
 import type { LogReader } from '../files/log-reader.ts';
 import { DamagedLog } from '../format/event-reader.ts';
+import {
+  HEADER_BYTES,
+  isGtidEvent,
+  LENGTH_AT,
+  MAGIC,
+  POSITION_WRAP,
+  SERVER_ID_AT,
+  TYPE_AT,
+} from '../format/event-types.ts';
 import { readGtid, readGtidHead } from '../format/statement-reader.ts';
 import type { DumpStart } from './dump-start.ts';
 import {

@@ -1,7 +1,7 @@
 /** Formats the Info column of SHOW BINLOG EVENTS, with MySQL's wording. */
 
-import { quoteIdentifier } from '../../parser/index.ts';
 import { GtidSet } from '../../engine/index.ts';
+import { quoteIdentifier } from '../../parser/index.ts';
 import type { ReadEvent } from '../format/event-reader.ts';
 import { EVENT, EVENT_FLAG } from '../format/event-types.ts';
 import { branchName } from '../format/events.ts';

@@ -4,10 +4,10 @@
  * still records its GTID.
  */
 
-import { EVENT, TYPE_AT, isGtidEvent } from '../format/event-types.ts';
 import { sqlErrors } from '../../engine/index.ts';
 import type { DumpClient, DumpRequest } from '../../sql/index.ts';
 import { readEvent } from '../format/event-reader.ts';
+import { EVENT, isGtidEvent, TYPE_AT } from '../format/event-types.ts';
 import { signEvent } from '../format/place-events.ts';
 import { queryTextAt, readQuery } from '../format/statement-reader.ts';
 

@@ -3,8 +3,8 @@
  * TRANSACTION. Events keep their length, because clients compute their position from the lengths.
  */
 
-import { EVENT, HEADER_BYTES, TYPE_AT } from '../format/event-types.ts';
 import type { DumpClient, DumpRequest } from '../../sql/index.ts';
+import { EVENT, HEADER_BYTES, TYPE_AT } from '../format/event-types.ts';
 import { STATUS } from '../format/events.ts';
 import { mariaDbCollation } from '../format/mariadb.ts';
 import { signEvent } from '../format/place-events.ts';

@@ -1,6 +1,5 @@
 /** Implements the `BinaryLog` interface over local binlog files: status, SHOW BINLOG EVENTS, purging and dumps. */
 
-import { LENGTH_AT, MAGIC } from '../format/event-types.ts';
 import type { Timers, Ts } from '../../base/index.ts';
 import { SqlError, sqlErrors } from '../../engine/index.ts';
 import type {
@@ -16,6 +15,7 @@ import type { LogFiles } from '../files/log-files.ts';
 import { logName, logNumber } from '../files/log-names.ts';
 import { eventName } from '../format/event-names.ts';
 import { DamagedLog, readEvents } from '../format/event-reader.ts';
+import { LENGTH_AT, MAGIC } from '../format/event-types.ts';
 import { Dump } from './dump.ts';
 import { type DumpStart, startOf } from './dump-start.ts';
 import { eventInfo } from './event-lines.ts';

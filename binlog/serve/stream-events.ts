@@ -1,7 +1,7 @@
 /** The events of a binlog dump that are not in any file, or that are sent in a different form than they are stored. */
 
-import { CHECKSUM_BYTES, EVENT_FLAG, FLAGS_AT, HEADER_BYTES, LENGTH_AT, POSITION_AT } from '../format/event-types.ts';
 import { EventBuffer } from '../format/event-buffer.ts';
+import { CHECKSUM_BYTES, EVENT_FLAG, FLAGS_AT, HEADER_BYTES, LENGTH_AT, POSITION_AT } from '../format/event-types.ts';
 import { heartbeat, rotate } from '../format/events.ts';
 import { signEvent } from '../format/place-events.ts';
 

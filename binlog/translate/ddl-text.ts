@@ -3,15 +3,15 @@
  * and CREATE VIEW.
  */
 
+import { findCharset } from '../../engine/index.ts';
 import {
-  quoteAccount,
-  quoteQualified,
   type CreateTable,
   type CreateView,
   type DropTable,
+  quoteAccount,
+  quoteQualified,
   type TableName,
 } from '../../parser/index.ts';
-import { findCharset } from '../../engine/index.ts';
 import { type DdlJob, quoteIdentifier, showCreateTable } from '../../sql/index.ts';
 import { usesExtensions } from './ddl-extensions.ts';
 import type { FollowedSchema } from './followed-schema.ts';

@@ -3,13 +3,13 @@
  * in NAME.pem, and its private key in NAME-key.pem.
  */
 
-import { belongTogether } from '../tls-files.ts';
 import { randomUUID, X509Certificate } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { ConfigError } from '../../base/index.ts';
 import { type CertificateRequest, makeCertificate } from '../../sql/index.ts';
+import { belongTogether } from '../tls-files.ts';
 
 export const AUTHORITY = 'ca';
 const DEFAULT_DAYS = { ca: 3650, node: 365, client: 365 } as const;

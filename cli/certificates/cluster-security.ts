@@ -1,16 +1,16 @@
 /** Loads the certificates for mutual TLS, reloads them when their files change, and logs TLS failures. */
 
-import {
-  ConfigError,
-  PeriodicTask,
-  messageOf,
-  reportIfBug,
-  type Env,
-  type Logger,
-  type Opened,
-} from '../../base/index.ts';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
+import {
+  ConfigError,
+  type Env,
+  type Logger,
+  messageOf,
+  type Opened,
+  PeriodicTask,
+  reportIfBug,
+} from '../../base/index.ts';
 import { type RpcCertificates, RpcSecurity, type TlsFailure, validityProblem } from '../../base/rpc/index.ts';
 import type { Config } from '../config.ts';
 

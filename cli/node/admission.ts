@@ -1,9 +1,9 @@
 /** The PD leader's check of a node that wants to join. It precedes any change, so a refused node leaves no trace. */
 
-import { parseAddress } from '../cluster-options.ts';
 import { callOnce, type GrpcChannelOptions, type GrpcServer, nodepb, RpcError } from '../../base/rpc/index.ts';
 import type { ReplicatedPd } from '../../pd/rpc/index.ts';
 import { areTikv } from '../../tikv-lite/index.ts';
+import { parseAddress } from '../cluster-options.ts';
 
 type Links = Pick<GrpcChannelOptions, 'clock' | 'security'>;
 

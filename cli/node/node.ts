@@ -3,7 +3,6 @@
  * and a binlog node, with the same code as the separate roles. Its data directory has the layout of a single server's.
  */
 
-import { type ProcessParts, type RunningRole } from '../run-role.ts';
 import { join } from 'node:path';
 import { ConfigError, type Env, type Logger, Opened, recoverWith, within } from '../../base/index.ts';
 import { cdcpb, deadlock, debugpb, tikvpb } from '../../base/rpc/index.ts';
@@ -18,6 +17,7 @@ import { holdHistory } from '../roles/binlog-members.ts';
 import { RoleServer } from '../roles/role-server.ts';
 import { openGateway, openGatewayClients } from '../roles/sql.ts';
 import { openStorePart, type StorePart, type StorePlace } from '../roles/store.ts';
+import type { ProcessParts, RunningRole } from '../run-role.ts';
 import { storesIn } from '../several-stores/store-count.ts';
 import type { SqlFrontEndOptions } from '../sql-front-end.ts';
 import { Discovery } from './discovery.ts';

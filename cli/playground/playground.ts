@@ -3,25 +3,25 @@
  * restarted. The playground prints the command to restart it, and the other processes keep running.
  */
 
-import { type ChildFlags, type Part } from './part.ts';
-import { printReady, untilStopped } from '../run-role.ts';
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { ConfigError, realEnv } from '../../base/index.ts';
 import type { Config } from '../config.ts';
 import { withSharedBudget } from '../memory-settings.ts';
+import { printReady, untilStopped } from '../run-role.ts';
 import { certificatesIn, flagsFor, prepareCertificates } from './certificates.ts';
 import {
   HOST,
   layOut,
-  PORT_RANGES,
   nameOf,
   type PlannedProcess,
   type PlaygroundRole,
+  PORT_RANGES,
   PORTS,
   ROLES,
   type RoleCounts,
 } from './layout.ts';
+import type { ChildFlags, Part } from './part.ts';
 import { ProcessGroup } from './process-group.ts';
 import { checkTikvNodes, fatalErrorOf, tikvCommandOf, untilTikvReplicates } from './tikv/launch.ts';
 import { type NodePlace, planTikv, REPLICAS } from './tikv/nodes.ts';

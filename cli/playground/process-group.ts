@@ -3,8 +3,8 @@
  * role is stopped before the roles that it depends on.
  */
 
-import { Part, type ChildFlags } from './part.ts';
 import type { PlannedProcess, PlaygroundRole } from './layout.ts';
+import { type ChildFlags, Part } from './part.ts';
 
 /** Clients are stopped before the processes that serve them. */
 const ENDING_ORDER: readonly PlaygroundRole[] = ['sql', 'columnar', 'binlog', 'store', 'pd', 'node'];

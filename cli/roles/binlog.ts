@@ -3,18 +3,18 @@
  * replicas and CDC tools. If there are several nodes, they write identical files.
  */
 
-import { connectCluster, type ClusterConnection } from './connect-cluster.ts';
-import { type ProcessParts, type RunningRole } from '../run-role.ts';
 import { ConfigError, hasFeature, Metrics, type Opened } from '../../base/index.ts';
 import { type BinlogNode, type OtherWriters, openBinlogNode } from '../../binlog/index.ts';
 import { addBinlogService, announceNode, RemoteLog, startStatusNotices } from '../../binlog/remote/index.ts';
 import { ClockSkew, readActiveVersion, serverUuid as readServerUuid } from '../../sql/index.ts';
 import { type Storage, untilServed } from '../../tikv-lite/index.ts';
-import { registerBinlogMetrics } from '../status/binlog-metrics.ts';
 import { watchClock } from '../clock-watch.ts';
 import { addressText, lockDirectory } from '../cluster-options.ts';
+import type { ProcessParts, RunningRole } from '../run-role.ts';
+import { registerBinlogMetrics } from '../status/binlog-metrics.ts';
 import type { StatusSource } from '../status/status-server.ts';
 import { BinlogMembers } from './binlog-members.ts';
+import { type ClusterConnection, connectCluster } from './connect-cluster.ts';
 import { RoleServer } from './role-server.ts';
 
 /** The shutdown timeout. The files are safe even without a graceful shutdown. */

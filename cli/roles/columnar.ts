@@ -3,8 +3,6 @@
  * gateways.
  */
 
-import { connectCluster } from './connect-cluster.ts';
-import { type ProcessParts, type RunningRole } from '../run-role.ts';
 import { join } from 'node:path';
 import { ConfigError, Metrics, type Opened, TemporaryFiles } from '../../base/index.ts';
 import { PdError } from '../../pd/index.ts';
@@ -12,7 +10,9 @@ import { ColumnarNode, withColumnarNodeList } from '../../sql/index.ts';
 import { addressText, advertised, lockDirectory, parseAddress } from '../cluster-options.ts';
 import { addColumnarService, GrpcNodeLinks, programText } from '../columnar/grpc-links.ts';
 import { columnarSettings } from '../helper-settings.ts';
+import type { ProcessParts, RunningRole } from '../run-role.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
+import { connectCluster } from './connect-cluster.ts';
 import { RoleServer } from './role-server.ts';
 
 /** Starts the node, waiting for as long as the cluster is unreachable. Rejects if a step fails. */

@@ -1,12 +1,12 @@
 /** Connects a binlog node or a columnar node to PD and the stores. */
 
-import { type RoleServer } from './role-server.ts';
-import { detectTikv } from './detect-tikv.ts';
-import { pdEndpoints } from '../cluster-options.ts';
-import { GrpcStoreClient, openGrpcFeed } from '../../tikv-lite/server/index.ts';
-import { GARBAGE_COLLECTION, openClusterStorage, type ChangeFeed, type ClusterStorage } from '../../tikv-lite/index.ts';
+import type { Opened } from '../../base/index.ts';
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
-import { type Opened } from '../../base/index.ts';
+import { type ChangeFeed, type ClusterStorage, GARBAGE_COLLECTION, openClusterStorage } from '../../tikv-lite/index.ts';
+import { GrpcStoreClient, openGrpcFeed } from '../../tikv-lite/server/index.ts';
+import { pdEndpoints } from '../cluster-options.ts';
+import { detectTikv } from './detect-tikv.ts';
+import type { RoleServer } from './role-server.ts';
 
 export interface ClusterConnection {
   readonly pd: GrpcPdClient;

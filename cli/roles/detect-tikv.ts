@@ -1,7 +1,7 @@
 /** The first step of a gateway, binlog node or columnar node: detects TiKV, and checks that Shoal can use the cluster. */
 
 import { ConfigError, type Env, type Logger, pause } from '../../base/index.ts';
-import { debugpb, callOnce, kvrpcpb, RpcError, type RpcSecurity } from '../../base/rpc/index.ts';
+import { callOnce, debugpb, kvrpcpb, RpcError, type RpcSecurity } from '../../base/rpc/index.ts';
 import { PdError } from '../../pd/index.ts';
 import type { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { hasShoalData, hasTidbData } from '../../sql/index.ts';

@@ -1,6 +1,5 @@
 /** `shoal pd`: runs one member of the placement driver (PD) as a separate process. */
 
-import { type ProcessParts, type RunningRole } from '../run-role.ts';
 import { ConfigError, type Env, Metrics, MIN_KEY, type Opened, pause } from '../../base/index.ts';
 import { type ClusterHealth, type PlacementDriver, REGION_FAULTS, STORE_CONDITIONS } from '../../pd/index.ts';
 import {
@@ -19,6 +18,7 @@ import {
 } from '../../pd/rpc/index.ts';
 import { addressText, lockDirectory, lockInKernel } from '../cluster-options.ts';
 import { addAdmissionService } from '../node/admission.ts';
+import type { ProcessParts, RunningRole } from '../run-role.ts';
 import { scheduleOf } from '../schedule-options.ts';
 import { registerHealthMetric } from '../status/health-metric.ts';
 import { exportMetric } from '../status/metric-definitions.ts';

@@ -3,7 +3,6 @@
  * reports on them. A separate role has one to itself, and a node runs PD, the store and the binlog on the same one.
  */
 
-import { type ProcessParts, type RunningRole } from '../run-role.ts';
 import type { Address, Env, Logger, Opened } from '../../base/index.ts';
 import { GrpcServer, IdentityGuard, type RpcSecurity } from '../../base/rpc/index.ts';
 import type { Topics } from '../../dashboard/index.ts';
@@ -11,9 +10,10 @@ import type { StoreNode } from '../../tikv-lite/index.ts';
 import { INTERNAL_METHODS } from '../../tikv-lite/server/index.ts';
 import { openSecurity } from '../certificates/cluster-security.ts';
 import { checkExposure, type TlsStatus } from '../certificates/exposure.ts';
-import { advertised, parseAddress, addressText } from '../cluster-options.ts';
+import { addressText, advertised, parseAddress } from '../cluster-options.ts';
 import { addMemberService } from '../members/member-service.ts';
 import type { OwnMember } from '../members/own-report.ts';
+import type { ProcessParts, RunningRole } from '../run-role.ts';
 import { healthFailure } from '../status/health-check.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
 import { MetricHistory } from '../status/metric-history.ts';

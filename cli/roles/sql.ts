@@ -1,8 +1,7 @@
 /** `shoal sql`: a stateless MySQL gateway for a cluster. Any number of gateways can run at the same time. */
 
-import { type ProcessParts, type RunningRole } from '../run-role.ts';
 import { barrierHold } from '../../backup/index.ts';
-import { type Metrics, type Opened, type StoreId } from '../../base/index.ts';
+import type { Metrics, Opened, StoreId } from '../../base/index.ts';
 import type { RpcSecurity } from '../../base/rpc/index.ts';
 import { RemoteLog } from '../../binlog/remote/index.ts';
 import { GrpcPdClient, TikvPdApi } from '../../pd/rpc/index.ts';
@@ -23,6 +22,7 @@ import { checkExposure, type TlsStatus } from '../certificates/exposure.ts';
 import { parseAddress, pdEndpoints } from '../cluster-options.ts';
 import { GrpcNodeLinks, programText } from '../columnar/grpc-links.ts';
 import { clusterMembers } from '../members/member-service.ts';
+import type { ProcessParts, RunningRole } from '../run-role.ts';
 import { openSqlFrontEnd, type SqlFrontEndOptions } from '../sql-front-end.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
 import { BinlogMembers } from './binlog-members.ts';

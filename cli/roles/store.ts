@@ -1,6 +1,5 @@
 /** `shoal store`: runs one storage node of a cluster as a separate process. */
 
-import { type ProcessParts, type RunningRole } from '../run-role.ts';
 import { ConfigError, Metrics, type Opened } from '../../base/index.ts';
 import { HeatHistory } from '../../dashboard/index.ts';
 import { GrpcPdClient, type GrpcPdClientOptions } from '../../pd/rpc/index.ts';
@@ -21,6 +20,7 @@ import {
   GrpcStoreTransport,
 } from '../../tikv-lite/server/index.ts';
 import { addressText, parseAddress, pdEndpoints } from '../cluster-options.ts';
+import type { ProcessParts, RunningRole } from '../run-role.ts';
 import { splitLimitsOf } from '../schedule-options.ts';
 import { LeaderChanges } from '../status/leader-changes.ts';
 import { exportMetric } from '../status/metric-definitions.ts';

@@ -6,24 +6,24 @@
  * subdirectories.
  */
 
-import {
-  HOST,
-  PORTS,
-  PORT_RANGES,
-  STATUS_OFFSET,
-  nameOf,
-  type PlannedProcess,
-  type PlaygroundRole,
-} from '../playground/layout.ts';
-import { type ChildFlags } from '../playground/part.ts';
-import { printReady, untilStopped } from '../run-role.ts';
 import { join } from 'node:path';
 import { ConfigError, createLogger, DiskError, realEnv } from '../../base/index.ts';
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
 import type { Config } from '../config.ts';
 import { waysToConnect } from '../greeting.ts';
 import { withSharedBudget } from '../memory-settings.ts';
+import {
+  HOST,
+  nameOf,
+  type PlannedProcess,
+  type PlaygroundRole,
+  PORT_RANGES,
+  PORTS,
+  STATUS_OFFSET,
+} from '../playground/layout.ts';
+import type { ChildFlags } from '../playground/part.ts';
 import { ProcessGroup } from '../playground/process-group.ts';
+import { printReady, untilStopped } from '../run-role.ts';
 import { noteStores, storesIn } from './store-count.ts';
 
 export interface SeveralStoresFlags extends ChildFlags {

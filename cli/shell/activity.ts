@@ -1,7 +1,7 @@
 /** Describes what the shell is doing, for the progress line. */
 
-import { counted, reportIfBug } from '../../base/index.ts';
 import { setTimeout } from 'node:timers/promises';
+import { counted, reportIfBug } from '../../base/index.ts';
 import { progressBar } from '../progress.ts';
 import type { LocalFile } from './local-files.ts';
 import type { ServerSession } from './server-session.ts';

@@ -1,7 +1,7 @@
 /** Registers the Prometheus metrics of a binlog node. */
 
 import { type Clock, type Metrics, physicalMsOf } from '../../base/index.ts';
-import { type BinlogNode } from '../../binlog/index.ts';
+import type { BinlogNode } from '../../binlog/index.ts';
 import { exportMetric } from './metric-definitions.ts';
 
 export function registerBinlogMetrics(metrics: Metrics, clock: Pick<Clock, 'nowMs'>, node: BinlogNode): void {

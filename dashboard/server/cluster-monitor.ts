@@ -1,6 +1,6 @@
 /** The views that come from all processes of the cluster: its status, its graphs and its heat map. */
 
-import { defined, messageOf, reportIfBug, type Env } from '../../base/index.ts';
+import { defined, type Env, messageOf, reportIfBug } from '../../base/index.ts';
 import { healthOf, type Problem, problem } from '../../pd/index.ts';
 import { type DetailRequest, type MemberReport, type SqlLayer, tablesById } from '../../sql/index.ts';
 import type { HeatMap, History, Member, Status } from '../reports/api.ts';

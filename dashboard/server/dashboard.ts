@@ -5,7 +5,6 @@
  * root can look and kill statements. Anything else that runs SQL needs a login.
  */
 
-import { DiskError, messageOf, reportIfBug, type Address, type Env } from '../../base/index.ts';
 import { fileURLToPath } from 'node:url';
 import type { Context, Hono } from 'hono';
 import { bodyLimit } from 'hono/body-limit';
@@ -13,6 +12,7 @@ import { html } from 'hono/html';
 import { HTTPException } from 'hono/http-exception';
 import type { ContentfulStatusCode } from 'hono/utils/http-status';
 import { z } from 'zod';
+import { type Address, DiskError, type Env, messageOf, reportIfBug } from '../../base/index.ts';
 import { SqlError } from '../../engine/index.ts';
 import type { MySqlServer, SqlLayer } from '../../sql/index.ts';
 import { type Actions, type Jobs, LOGIN_REQUIRED, SESSION_HEADER, TOKEN_HEADER, type Views } from '../reports/api.ts';

@@ -1,8 +1,8 @@
 /** Reads the names for completion on demand and caches them. It uses a second connection, so the session is unaffected. */
 
-import { quoteHexString } from '../../../parser/quoting.ts';
 import { LruCache, recoverWith } from '../../../base/index.ts';
 import { quoteIdentifier } from '../../../parser/index.ts';
+import { quoteHexString } from '../../../parser/quoting.ts';
 import type { ServerSession } from '../server-session.ts';
 
 /** What completion needs to know about the server. The methods never reject. */

@@ -1,10 +1,10 @@
 /** Tests the mistakes and accidents of joining a cluster, with real nodes. */
 
-import { issueCertificate, tlsFlags } from '../../../cli/certificates/certificate-directory.ts';
 import assert from 'node:assert/strict';
 import { cpSync, existsSync } from 'node:fs';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { issueCertificate, tlsFlags } from '../../../cli/certificates/certificate-directory.ts';
 import { flagsFor, prepareCertificates } from '../../../cli/playground/certificates.ts';
 import { openSites } from './node-sites.ts';
 
