@@ -5,6 +5,7 @@
  */
 
 import { tokenize } from './lexer.ts';
+import { unquoteName } from './quoting.ts';
 import { decodeSource, sourceOf } from './source.ts';
 import { DEFAULT_PARSER_MODE, type ParserMode } from './sql-mode.ts';
 import { TOKEN, type TokenList } from './tokens.ts';
@@ -221,6 +222,5 @@ function isOperand(piece: string | undefined): boolean {
 }
 
 function unquoted(name: string): string {
-  const quote = name[0]!;
-  return `\`${name.slice(1, -1).replaceAll(quote + quote, quote)}\``;
+  return `\`${unquoteName(name)}\``;
 }

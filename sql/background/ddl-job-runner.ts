@@ -10,6 +10,7 @@ import { SqlError, sqlErrors } from '../../engine/index.ts';
 import { quoteIdentifier } from '../../parser/index.ts';
 import { LOST_NOTICE_MS, notifiedTask } from '../../tikv-lite/index.ts';
 import { takeBack } from '../execution/ddl/online-job.ts';
+import { runWithValues } from '../protocol/mysql/bound-query.ts';
 import type { Catalog } from '../schema/catalog/catalog.ts';
 import { type DdlJob, decodeJob, encodeJob } from '../schema/catalog/ddl-job.ts';
 import { isSameLease } from '../schema/catalog/job-lease.ts';
@@ -21,6 +22,7 @@ import type { ClientSession } from '../session/dispatch/client-session.ts';
 import { openInternalSession, resultOf } from '../session/dispatch/internal-session.ts';
 import type { SqlSessionFactory } from '../session/dispatch/session-factory.ts';
 import { OWN_CONNECTION } from '../session/monitoring/process-list.ts';
+import { CapturingWriter } from '../session/state/capture.ts';
 import { STRICT_COMPATIBILITY } from '../statement/compatibility.ts';
 import { type BackfillFailureListener, SpatialBackfill } from './spatial-backfill.ts';
 
@@ -118,7 +120,8 @@ export class DdlJobRunner {
       // The statement text is stored as UTF-8, whatever the client's character set was.
       const { database, character_set_client: _, ...settings } = variables;
       for (const [name, value] of Object.entries(settings)) {
-        if (value !== null) await run(`SET ${name} = ${typeof value === 'number' ? value : quote(value)}`);
+        if (typeof value === 'string') await runWithValues(session, `SET ${name} = ?`, [value], new CapturingWriter());
+        else if (value !== null) await run(`SET ${name} = ${value}`);
       }
       // The statement has already passed the compatibility checks in its original session.
       await run(`SET ${STRICT_COMPATIBILITY} = OFF`);
@@ -129,8 +132,4 @@ export class DdlJobRunner {
       await session.close();
     }
   }
-}
-
-function quote(text: string): string {
-  return `'${text.replaceAll("'", "''")}'`;
 }

@@ -6,7 +6,7 @@
 
 import { type Env, PeriodicTask, reportIfBug } from '../../base/index.ts';
 import { findTimeZone, SqlError } from '../../engine/index.ts';
-import { quoteIdentifier } from '../../parser/index.ts';
+import { quoteQualified } from '../../parser/index.ts';
 import { type Transaction, TransactionError } from '../../tikv-lite/index.ts';
 import { dueAt, isOver } from '../execution/program/event-times.ts';
 import { writeBinlogNote } from '../schema/catalog/binlog-records.ts';
@@ -161,7 +161,7 @@ export class EventScheduler {
           schema.dropProgram(owner.info, event);
           schema.transaction.delete(eventTimeKey(id));
           // A replica does not run the event, so it would never drop it.
-          const text = `DROP EVENT IF EXISTS ${quoteIdentifier(database)}.${quoteIdentifier(name)}`;
+          const text = `DROP EVENT IF EXISTS ${quoteQualified(database, name)}`;
           if (this.#server.globals.number('log_bin') === 1)
             writeBinlogNote(schema.transaction, 1, { kind: 'query', text, database });
         }

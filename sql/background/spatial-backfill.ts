@@ -5,7 +5,7 @@
 
 import type { Clock } from '../../base/index.ts';
 import { lacksSpatialEntries, type TableInfo } from '../../engine/index.ts';
-import { quoteIdentifier } from '../../parser/index.ts';
+import { quoteQualified } from '../../parser/index.ts';
 import type { Catalog } from '../schema/catalog/catalog.ts';
 import { UNION_OPTION } from '../schema/catalog/merged-tables.ts';
 import type { ClientSession } from '../session/dispatch/client-session.ts';
@@ -71,7 +71,7 @@ export class SpatialBackfill {
       const table = this.#catalog.snapshot().table(database, name);
       if (table === undefined || table.job !== undefined || !needsBackfill(table)) continue;
       try {
-        await this.#backfill(`${quoteIdentifier(database)}.${quoteIdentifier(name)}`);
+        await this.#backfill(quoteQualified(database, name));
       } catch (error) {
         if (this.#catalog.isClosing) return;
         this.#retryAtMs = this.#clock.monotonicMs() + RETRY_MS;

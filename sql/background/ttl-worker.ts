@@ -20,7 +20,7 @@ import {
   timestampFromUtc,
   timestampToUtc,
 } from '../../engine/index.ts';
-import { quoteIdentifier, quoteString } from '../../parser/index.ts';
+import { quoteIdentifier, quoteQualified, quoteString } from '../../parser/index.ts';
 import type { Catalog } from '../schema/catalog/catalog.ts';
 import { isActive, type TableTtl, ttlColumn, ttlOf } from '../schema/catalog/table-ttl.ts';
 import { tableCodec } from '../schema/table/table-codec.ts';
@@ -170,7 +170,7 @@ export class TtlWorker {
         ? `UNIX_TIMESTAMP(${time}) < UNIX_TIMESTAMP('${job.cutoff}${job.zone}')`
         : `${time} < '${job.cutoff}'`;
     const text =
-      `DELETE FROM ${quoteIdentifier(database)}.${quoteIdentifier(info.name)} ` +
+      `DELETE FROM ${quoteQualified(database, info.name)} ` +
       `WHERE ${names.length === 0 ? '_tidb_rowid' : listText(names)} IN (${expired.join(', ')}) ` +
       // IF keeps the optimizer from reading an index on the time column instead of the primary key.
       `AND IF(${isExpired}, ${time} + 0 <> 0, FALSE)`;

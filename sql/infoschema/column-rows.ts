@@ -1,10 +1,11 @@
 /** The rows of information_schema.COLUMNS. */
 
 import type { ColumnInfo, FieldType, TableInfo } from '../../engine/index.ts';
+import { escapeQuotes } from '../../parser/index.ts';
 import { typeText } from '../execution/ddl/show-create.ts';
 import { isViewValid } from '../execution/ddl/view-references.ts';
 import { columnInZone } from '../schema/table/zoned-default.ts';
-import { characterLengths, columnKey, defaultText, escapedText, extraText, numericPrecision } from './column-text.ts';
+import { characterLengths, columnKey, defaultText, extraText, numericPrecision } from './column-text.ts';
 import { passing } from './name-index.ts';
 import { type ColumnFunctions, rowBuilder, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
 import { findTable, wantedTables } from './wanted-tables.ts';
@@ -49,7 +50,7 @@ const COLUMNS: ColumnFunctions<DescribedColumn> = {
   EXTRA: ({ column }) => extraText(column),
   PRIVILEGES: ({ privileges }) => privileges.join(',').toLowerCase(),
   COLUMN_COMMENT: ({ column }) => column.comment,
-  GENERATION_EXPRESSION: ({ column }) => escapedText(column.generated?.text ?? ''),
+  GENERATION_EXPRESSION: ({ column }) => escapeQuotes(column.generated?.text ?? ''),
   SRS_ID: ({ type }) => type.geometry?.srid ?? null,
 };
 

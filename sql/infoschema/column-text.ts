@@ -8,6 +8,7 @@ import {
   type TableInfo,
   unitBytes,
 } from '../../engine/index.ts';
+import { escapeQuotes } from '../../parser/index.ts';
 import {
   bitBytes,
   dateTimeText,
@@ -118,7 +119,7 @@ export function defaultText(column: ColumnInfo): string | null {
   const { default: given, type } = column;
   if (given.kind === 'value') return type.class === 'bytes' ? hexText(given.value) : valueText(given.value, type);
   if (given.kind === 'none') return null;
-  return escapedText(given.text.startsWith('(') ? given.text.slice(1, -1) : given.text);
+  return escapeQuotes(given.text.startsWith('(') ? given.text.slice(1, -1) : given.text);
 }
 
 /** Formats bytes as hexadecimal up to the first zero byte, because BINARY columns are padded with zeros. */
@@ -127,11 +128,6 @@ function hexText(value: Datum): string | null {
   const bytes = Buffer.from(value as Uint8Array);
   const end = bytes.indexOf(0);
   return bytes.length === 0 ? '' : `0x${bytes.toString('hex', 0, end < 0 ? bytes.length : end).toUpperCase()}`;
-}
-
-/** Escapes quotes and backslashes in an expression's text, as information_schema does. */
-export function escapedText(text: string): string {
-  return text.replace(/['\\]/g, (char) => `\\${char}`);
 }
 
 /** EXTRA. */

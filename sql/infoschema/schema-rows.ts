@@ -1,11 +1,11 @@
 /** The information_schema tables about databases, indexes, constraints and views, and the list of related providers. */
 
 import type { ForeignKeyInfo, TableInfo } from '../../engine/index.ts';
+import { escapeQuotes } from '../../parser/index.ts';
 import { tablesOf } from '../execution/ddl/view-references.ts';
 import { isUpdatable } from '../planning/binder/updatable-view.ts';
 import { virtualSchemaInfo } from '../schema/catalog/virtual-schema.ts';
 import { columns } from './column-rows.ts';
-import { escapedText } from './column-text.ts';
 import { partitions } from './partition-rows.ts';
 import { tables } from './table-rows.ts';
 import {
@@ -75,7 +75,7 @@ function* statistics(context: VirtualContext): Generator<VirtualRow> {
           COMMENT: '',
           INDEX_COMMENT: index.comment,
           IS_VISIBLE: index.invisible ? 'NO' : 'YES',
-          EXPRESSION: isExpression ? escapedText(column.generated?.text ?? '') : null,
+          EXPRESSION: isExpression ? escapeQuotes(column.generated?.text ?? '') : null,
         };
       }
     }
@@ -194,7 +194,7 @@ function* checkConstraints(context: VirtualContext): Generator<VirtualRow> {
         CONSTRAINT_CATALOG: CATALOG,
         CONSTRAINT_SCHEMA: schema,
         CONSTRAINT_NAME: name,
-        CHECK_CLAUSE: escapedText(text),
+        CHECK_CLAUSE: escapeQuotes(text),
       };
     }
   }

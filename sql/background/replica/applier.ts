@@ -6,7 +6,7 @@
 
 import { defined } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
-import { quoteIdentifier } from '../../../parser/index.ts';
+import { quoteIdentifier, unquoteName } from '../../../parser/index.ts';
 import { engineOf } from '../../execution/ddl/table-options.ts';
 import { CHANNEL_FORMAT } from '../../schema/catalog/binlog-records.ts';
 import { readProgress } from '../../schema/catalog/replica-progress.ts';
@@ -338,7 +338,7 @@ function loggedAs(transaction: SourceTransaction, order: number): BatchedTransac
 /** A session with ANSI_QUOTES logs the name of a savepoint in double quotes. */
 function withBackticks(savepoint: string): string {
   return savepoint.replace(
-    /^([A-Z ]+)"(.*)"$/s,
-    (_, words: string, name: string) => words + quoteIdentifier(name.replaceAll('""', '"')),
+    /^([A-Z ]+)(".*")$/s,
+    (_, words: string, name: string) => words + quoteIdentifier(unquoteName(name)),
   );
 }

@@ -6,7 +6,7 @@
 import { type FieldType, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import type * as ddl from '../../../parser/index.ts';
-import { quoteIdentifier } from '../../../parser/index.ts';
+import { quoteQualified } from '../../../parser/index.ts';
 import type { OutputColumn } from '../../planning/binder/block.ts';
 import { prepareQuery } from '../../planning/binder/prepare-query.ts';
 import { binlogSettingsKey, decodeBinlogSettings, EXACT_FORMAT } from '../../schema/catalog/binlog-records.ts';
@@ -76,7 +76,7 @@ export async function createTableAsSelect(
   try {
     return await copy({ database, info: table }, names, select);
   } catch (error) {
-    await dropAgain(context, node, `${quoteIdentifier(database)}.${quoteIdentifier(table.name)}`);
+    await dropAgain(context, node, quoteQualified(database, table.name));
     throw error;
   }
 }

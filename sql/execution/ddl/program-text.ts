@@ -1,26 +1,21 @@
 /** Formats stored programs for SHOW CREATE and for the binlog. */
 
-import type { FieldType, TimeZone } from '../../../engine/index.ts';
-import { DateTime } from '../../../engine/index.ts';
-import { type CreateProgram, quoteIdentifier } from '../../../parser/index.ts';
+import { DateTime, type FieldType, type TimeZone } from '../../../engine/index.ts';
+import {
+  type CreateProgram,
+  quoteAccount,
+  quoteAnsiIdentifier,
+  quoteIdentifier,
+  quoteShownString,
+} from '../../../parser/index.ts';
 import type { EventInfo, ProgramInfo, RoutineInfo } from '../../statement/program-info.ts';
 import { typeText } from './show-create.ts';
 
 const MICROS = 1_000_000;
 
-function quoted(text: string): string {
-  return `'${text.replaceAll('\\', '\\\\').replaceAll("'", "''").replaceAll('\n', '\\n').replaceAll('\0', '\\0')}'`;
-}
-
-function accountText(account: string, quote = quoteIdentifier): string {
-  const at = account.lastIndexOf('@');
-  return `${quote(account.slice(0, at))}@${quote(account.slice(at + 1))}`;
-}
-
 /** Returns the identifier quoting for the program's sql_mode, under which the text will be parsed. */
 function quotingOf({ sqlMode }: ProgramInfo): typeof quoteIdentifier {
-  if (!sqlMode.split(',').includes('ANSI_QUOTES')) return quoteIdentifier;
-  return (name) => `"${name.replaceAll('"', '""')}"`;
+  return sqlMode.split(',').includes('ANSI_QUOTES') ? quoteAnsiIdentifier : quoteIdentifier;
 }
 
 /** Formats a function's return type for display and for later parsing. */
@@ -36,12 +31,12 @@ export function returnsText(type: FieldType): string {
 export function showCreateProgram(program: ProgramInfo, table: string | undefined, zone: TimeZone): string {
   const { kind, name, definer, body, comment, routine, trigger, event } = program;
   const quote = quotingOf(program);
-  const head = `CREATE DEFINER=${accountText(definer, quote)} ${kind.toUpperCase()} ${quote(name)}`;
+  const head = `CREATE DEFINER=${quoteAccount(definer, quote)} ${kind.toUpperCase()} ${quote(name)}`;
   if (trigger !== undefined) {
     return `${head} ${trigger.time} ${trigger.event} ON ${quote(table ?? '')} FOR EACH ROW ${body}`;
   }
   if (event !== undefined) {
-    const note = comment === '' ? '' : ` COMMENT ${quoted(comment)}`;
+    const note = comment === '' ? '' : ` COMMENT ${quoteShownString(comment)}`;
     return `${head} ON SCHEDULE ${scheduleText(event, zone)}${note} DO ${body}`;
   }
   if (routine === undefined) return head;
@@ -55,7 +50,7 @@ function routineText(routine: RoutineInfo, comment: string, body: string): strin
     ...(dataAccess === 'CONTAINS SQL' ? [] : [dataAccess]),
     ...(isDeterministic ? ['DETERMINISTIC'] : []),
     ...(security === 'INVOKER' ? ['SQL SECURITY INVOKER'] : []),
-    ...(comment === '' ? [] : [`COMMENT ${quoted(comment)}`]),
+    ...(comment === '' ? [] : [`COMMENT ${quoteShownString(comment)}`]),
   ];
   const answer = returns === '' ? '' : ` RETURNS ${returns}`;
   return `(${parameters})${answer}\n${lines.map((line) => `    ${line}\n`).join('')}${body}`;
@@ -91,7 +86,7 @@ const AS_WRITTEN = new RegExp(
  */
 export function loggedDefinition(node: CreateProgram, definer: string, text: string, routine?: RoutineInfo): string {
   const { type, ifNotExists, name, body, definition } = node;
-  const head = `CREATE DEFINER=${accountText(definer)} `;
+  const head = `CREATE DEFINER=${quoteAccount(definer)} `;
   const written = AS_WRITTEN.exec(text)?.[1];
   if (written !== undefined) return head + written;
   const fullName = [...(name.schema === undefined ? [] : [name.schema]), name.name]

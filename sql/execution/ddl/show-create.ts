@@ -11,7 +11,7 @@ import {
   textFunction,
   type ViewInfo,
 } from '../../../engine/index.ts';
-import { quoteIdentifier } from '../../../parser/index.ts';
+import { quoteAccount, quoteIdentifier, quoteQualified, quoteShownString } from '../../../parser/index.ts';
 import { AUTO_ID_CACHE } from '../../schema/catalog/id-allocator.ts';
 import { ttlColumn, ttlOf } from '../../schema/catalog/table-ttl.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
@@ -20,10 +20,6 @@ import { DEFAULT_RANGE_BITS } from './column-definition.ts';
 import { byName } from './constraint-names.ts';
 import { partitionText } from './show-partitions.ts';
 import { engineOf, shownOptions } from './table-options.ts';
-
-function quoteText(text: string): string {
-  return `'${text.replaceAll('\\', '\\\\').replaceAll("'", "''").replaceAll('\n', '\\n').replaceAll('\0', '\\0')}'`;
-}
 
 export function showCreateDatabase(
   info: Pick<DatabaseInfo, 'name' | 'charset' | 'collation'>,
@@ -121,8 +117,8 @@ function tableOptions(table: TableInfo, nextId: bigint): string {
   const isDefault = findCharset(table.charset)?.defaultCollation === table.collation;
   if (!isDefault || table.charset === 'utf8mb4') parts.push(`COLLATE=${table.collation}`);
   parts.push(...shownOptions(table));
-  if (table.comment !== '') parts.push(`COMMENT=${quoteText(table.comment)}`);
-  if (table.options['connection']) parts.push(`CONNECTION=${quoteText(table.options['connection'])}`);
+  if (table.comment !== '') parts.push(`COMMENT=${quoteShownString(table.comment)}`);
+  if (table.options['connection']) parts.push(`CONNECTION=${quoteShownString(table.options['connection'])}`);
   if (nextId > 1n && isRandom) parts.push(`/*T![auto_rand_base] AUTO_RANDOM_BASE=${nextId} */`);
   const sharding = [
     ...(table.shardRowIdBits === undefined ? [] : [`SHARD_ROW_ID_BITS=${table.shardRowIdBits}`]),
@@ -169,7 +165,7 @@ export function typeText(type: FieldType): string {
       return type.scale > 0 ? `${type.name}(${type.scale})` : type.name;
     case 'enum':
     case 'set':
-      return `${type.name}(${type.elements.map(quoteText).join(',')})`;
+      return `${type.name}(${type.elements.map(quoteShownString).join(',')})`;
     default:
       return type.name;
   }
@@ -198,7 +194,7 @@ export function columnLine(table: TableInfo, column: ColumnInfo): string {
   if (column.autoIncrement) parts.push('AUTO_INCREMENT');
   if (column.autoRandom !== undefined) parts.push(autoRandomText(column.autoRandom));
   if (column.invisible) parts.push('/*!80023 INVISIBLE */');
-  if (column.comment !== '') parts.push(`COMMENT ${quoteText(column.comment)}`);
+  if (column.comment !== '') parts.push(`COMMENT ${quoteShownString(column.comment)}`);
   return parts.join(' ');
 }
 
@@ -236,14 +232,14 @@ export function defaultParts(column: ColumnInfo): string[] {
   if (type.name === 'bit') return [`DEFAULT b'${BigInt(given.value as number | bigint).toString(2)}'`];
   if (type.class === 'bytes') return [`DEFAULT ${bytesText(given.value as Uint8Array)}`];
   const text = textFunction(type)(given.value);
-  return [`DEFAULT ${quoteText(text)}`];
+  return [`DEFAULT ${quoteShownString(text)}`];
 }
 
 /** Prints bytes as a string if they are valid UTF-8, and otherwise in hex. */
 function bytesText(value: Uint8Array): string {
   const bytes = Buffer.from(value);
   const text = bytes.toString('utf8');
-  return Buffer.from(text, 'utf8').equals(bytes) ? quoteText(text) : `0x${bytes.toString('hex').toUpperCase()}`;
+  return Buffer.from(text, 'utf8').equals(bytes) ? quoteShownString(text) : `0x${bytes.toString('hex').toUpperCase()}`;
 }
 
 /* ------------------------------------------------------------------ keys */
@@ -257,7 +253,7 @@ function indexLine(table: TableInfo, index: IndexInfo): string {
   });
   const list = `(${columns.join(',')})`;
   const using = index.namesBtree === true ? ' USING BTREE' : '';
-  const comment = index.comment === '' ? '' : ` COMMENT ${quoteText(index.comment)}`;
+  const comment = index.comment === '' ? '' : ` COMMENT ${quoteShownString(index.comment)}`;
   const parser = index.parser === undefined ? '' : ` /*!50100 WITH PARSER ${quoteIdentifier(index.parser)} */ `;
   const options = `${using}${comment}${index.invisible ? ' /*!80000 INVISIBLE */' : ''}${parser}`;
   if (index.primary) return `PRIMARY KEY ${list}${options}`;
@@ -288,11 +284,8 @@ export function foreignKeyClause(database: string, key: ForeignKeyInfo): string 
 
 /** If `database` is given, the view and its tables are printed with qualified names. */
 export function showCreateView(name: string, view: ViewInfo, database?: string): string {
-  const [user = '', host = ''] = view.definer.split('@');
   const check = view.checkOption === 'NONE' ? '' : ` WITH ${view.checkOption} CHECK OPTION`;
   const columns = view.hasColumnList === false ? '' : `(${view.columns.map(quoteIdentifier).join(',')}) `;
   const select = database === undefined ? (view.shown ?? view.select) : view.select;
-  const fullName =
-    database === undefined ? quoteIdentifier(name) : `${quoteIdentifier(database)}.${quoteIdentifier(name)}`;
-  return `CREATE ALGORITHM=${view.algorithm} DEFINER=${quoteIdentifier(user)}@${quoteIdentifier(host)} SQL SECURITY ${view.security} VIEW ${fullName} ${columns}AS ${select}${check}`;
+  return `CREATE ALGORITHM=${view.algorithm} DEFINER=${quoteAccount(view.definer)} SQL SECURITY ${view.security} VIEW ${quoteQualified(database, name)} ${columns}AS ${select}${check}`;
 }

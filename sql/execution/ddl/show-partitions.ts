@@ -1,7 +1,7 @@
 /** PARTITION BY … as SHOW CREATE TABLE prints it. */
 
 import type { PartitionInfo, PartitioningInfo, PartitionPart, PartitionRule } from '../../../engine/index.ts';
-import { NONRESERVED_WORDS, quoteIdentifier, RESERVED_WORDS } from '../../../parser/index.ts';
+import { escapeQuotes, NONRESERVED_WORDS, quoteIdentifier, RESERVED_WORDS } from '../../../parser/index.ts';
 import { MAXVALUE } from '../../schema/partition/partition-value.ts';
 import { policyOf } from '../../schema/placement/placed-table.ts';
 
@@ -59,7 +59,7 @@ function optionsText({ options, comment }: PartitionPart): string {
   const given = SHOWN.flatMap((name) =>
     options[name] === undefined ? [] : [`${name.toUpperCase()} = ${options[name]}`],
   );
-  if (comment !== '') given.push(`COMMENT = '${comment.replace(/['\\]/g, '\\$&')}'`);
+  if (comment !== '') given.push(`COMMENT = '${escapeQuotes(comment)}'`);
   return [...given, 'ENGINE = InnoDB'].map((option) => ` ${option}`).join('');
 }
 

@@ -8,6 +8,8 @@ import type { ColumnLabel } from './arrow-messages.ts';
 export interface CatalogQuery {
   readonly columns: readonly ColumnLabel[];
   readonly sql: string;
+  /** The values of the placeholders in `sql`. */
+  readonly values?: readonly string[];
   /**
    * Whether each table's Arrow schema is appended as a last column. `sql` must return the database and the table name.
    */
@@ -22,45 +24,51 @@ const column = (name: string, type: FieldType): ColumnLabel => ({ name, type });
 const text = (name: string): ColumnLabel => column(name, TEXT);
 const textNotNull = (name: string): ColumnLabel => column(name, notNull(TEXT));
 
-function quoted(value: string): string {
-  return `'${value.replaceAll('\\', '\\\\').replaceAll("'", "''")}'`;
+/** A part of a query, with the values of its placeholders. */
+interface Clause {
+  readonly sql: string;
+  readonly values: readonly string[];
 }
 
 /** Builds a WHERE clause from the filters that the client specified. */
-function where(...conditions: readonly (string | undefined)[]): string {
+function where(...conditions: readonly (Clause | undefined)[]): Clause {
   const given = conditions.filter((condition) => condition !== undefined);
-  return given.length === 0 ? '' : ` WHERE ${given.join(' AND ')}`;
+  return {
+    sql: given.length === 0 ? '' : ` WHERE ${given.map(({ sql }) => sql).join(' AND ')}`,
+    values: given.flatMap(({ values }) => values),
+  };
 }
 
-const isCatalog = (name: string | undefined): string | undefined =>
-  name === undefined ? undefined : `${quoted(name)} = 'def'`;
-const isLike = (of: string, pattern: string | undefined): string | undefined =>
-  pattern === undefined ? undefined : `${of} LIKE ${quoted(pattern)}`;
-const isNamed = (of: string, name: string | undefined): string | undefined =>
-  name === undefined ? undefined : `${of} = ${quoted(name)}`;
+const isNamed = (of: string, name: string | undefined): Clause | undefined =>
+  name === undefined ? undefined : { sql: `${of} = ?`, values: [name] };
+const isCatalog = (name: string | undefined): Clause | undefined => isNamed("'def'", name);
+/** The escape character is explicit, because LIKE has none under NO_BACKSLASH_ESCAPES. */
+const isLike = (of: string, pattern: string | undefined): Clause | undefined =>
+  pattern === undefined ? undefined : { sql: `${of} LIKE ? ESCAPE ?`, values: [pattern, '\\'] };
 
 const TABLE_TYPE = "IF(TABLE_TYPE = 'BASE TABLE', 'TABLE', IF(TABLE_TYPE = 'SYSTEM VIEW', 'SYSTEM TABLE', TABLE_TYPE))";
 
 function tables(command: flightSql.CommandGetTables): CatalogQuery {
-  const types = command.tableTypes.map(quoted).join();
+  const types = command.tableTypes.map(() => '?').join();
   const conditions = where(
     isCatalog(command.catalog),
     isLike('TABLE_SCHEMA', command.dbSchemaFilterPattern),
     isLike('TABLE_NAME', command.tableNameFilterPattern),
-    types === '' ? undefined : `${TABLE_TYPE} IN (${types})`,
+    types === '' ? undefined : { sql: `${TABLE_TYPE} IN (${types})`, values: command.tableTypes },
   );
   const columns = [text('catalog_name'), text('db_schema_name'), textNotNull('table_name'), textNotNull('table_type')];
   const schema = column('table_schema', notNull(fieldTypes.longblob()));
   return {
     columns: command.includeSchema ? [...columns, schema] : columns,
-    sql: `SELECT 'def', TABLE_SCHEMA, TABLE_NAME, ${TABLE_TYPE} FROM information_schema.TABLES${conditions} ORDER BY 2, 3, 4`,
+    sql: `SELECT 'def', TABLE_SCHEMA, TABLE_NAME, ${TABLE_TYPE} FROM information_schema.TABLES${conditions.sql} ORDER BY 2, 3, 4`,
+    values: conditions.values,
     describesTables: command.includeSchema,
   };
 }
 
 function primaryKeys({ catalog, dbSchema, table }: flightSql.CommandGetPrimaryKeys): CatalogQuery {
   const conditions = where(
-    "CONSTRAINT_NAME = 'PRIMARY'",
+    isNamed('CONSTRAINT_NAME', 'PRIMARY'),
     isCatalog(catalog),
     isNamed('TABLE_SCHEMA', dbSchema),
     isNamed('TABLE_NAME', table),
@@ -75,7 +83,8 @@ function primaryKeys({ catalog, dbSchema, table }: flightSql.CommandGetPrimaryKe
       column('key_sequence', notNull(INT)),
     ],
     sql: `SELECT 'def', TABLE_SCHEMA, TABLE_NAME, COLUMN_NAME, CONSTRAINT_NAME, ORDINAL_POSITION
-      FROM information_schema.KEY_COLUMN_USAGE${conditions} ORDER BY 2, 3, 5, 6`,
+      FROM information_schema.KEY_COLUMN_USAGE${conditions.sql} ORDER BY 2, 3, 5, 6`,
+    values: conditions.values,
   };
 }
 
@@ -99,7 +108,7 @@ const ruleOf = (name: string): string =>
   `FIELD(r.${name}, 'CASCADE', 'RESTRICT', 'SET NULL', 'NO ACTION', 'SET DEFAULT') - 1`;
 
 /** `order` sorts by the side of the key that the client did not specify. */
-function foreignKeys(conditions: string, order: string): CatalogQuery {
+function foreignKeys(conditions: Clause, order: string): CatalogQuery {
   return {
     columns: KEY_COLUMNS,
     sql: `SELECT 'def', k.REFERENCED_TABLE_SCHEMA, k.REFERENCED_TABLE_NAME, k.REFERENCED_COLUMN_NAME,
@@ -108,16 +117,17 @@ function foreignKeys(conditions: string, order: string): CatalogQuery {
       FROM information_schema.KEY_COLUMN_USAGE k
       JOIN information_schema.REFERENTIAL_CONSTRAINTS r
         ON r.CONSTRAINT_SCHEMA = k.CONSTRAINT_SCHEMA AND r.CONSTRAINT_NAME = k.CONSTRAINT_NAME
-      ${conditions} ORDER BY ${order}, 9`,
+      ${conditions.sql} ORDER BY ${order}, 9`,
+    values: conditions.values,
   };
 }
 
-const parentIs = (catalog: string | undefined, schema: string | undefined, table: string): (string | undefined)[] => [
+const parentIs = (catalog: string | undefined, schema: string | undefined, table: string): (Clause | undefined)[] => [
   isCatalog(catalog),
   isNamed('k.REFERENCED_TABLE_SCHEMA', schema),
   isNamed('k.REFERENCED_TABLE_NAME', table),
 ];
-const childIs = (catalog: string | undefined, schema: string | undefined, table: string): (string | undefined)[] => [
+const childIs = (catalog: string | undefined, schema: string | undefined, table: string): (Clause | undefined)[] => [
   isCatalog(catalog),
   isNamed('k.TABLE_SCHEMA', schema),
   isNamed('k.TABLE_NAME', table),
@@ -133,7 +143,8 @@ export const catalogQueries: Readonly<Record<string, (command: Uint8Array) => Ca
     const conditions = where(isCatalog(catalog), isLike('SCHEMA_NAME', dbSchemaFilterPattern));
     return {
       columns: [text('catalog_name'), textNotNull('db_schema_name')],
-      sql: `SELECT 'def', SCHEMA_NAME FROM information_schema.SCHEMATA${conditions} ORDER BY 2`,
+      sql: `SELECT 'def', SCHEMA_NAME FROM information_schema.SCHEMATA${conditions.sql} ORDER BY 2`,
+      values: conditions.values,
     };
   },
   CommandGetTables: (bytes) => tables(flightSql.CommandGetTables.decode(bytes)),

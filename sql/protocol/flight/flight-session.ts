@@ -1,6 +1,7 @@
 /** A SQL session whose results are fetched by later gRPC calls. Its statements run serially. */
 
 import { reportIfBug, type ValueOrPromise } from '../../../base/index.ts';
+import { runWithValues } from '../mysql/bound-query.ts';
 import type { BoundParameter, PreparedStatementInfo, ResultWriter, SqlSession } from '../mysql/session-port.ts';
 import { QueryResult } from './query-result.ts';
 
@@ -36,6 +37,11 @@ export class FlightSession {
   query(sql: string): QueryResult {
     const text = Buffer.from(sql, 'utf8');
     return this.run((writer) => this.#session.query(text, writer, { multiStatements: false }));
+  }
+
+  /** Like `query`, with a string for each placeholder. */
+  queryWith(sql: string, values: readonly string[]): QueryResult {
+    return this.run((writer) => runWithValues(this.#session, sql, values, writer));
   }
 
   execute(statementId: number, rows: readonly (readonly BoundParameter[])[]): QueryResult {

@@ -1,7 +1,7 @@
 /** Flight SQL bulk ingestion. It creates the table if requested, and inserts the client's Arrow rows atomically. */
 
 import { flightSql, RpcError } from '../../../base/rpc/index.ts';
-import { quoteIdentifier } from '../../../parser/index.ts';
+import { quoteIdentifier, quoteQualified } from '../../../parser/index.ts';
 import type { Arrow } from './arrow-columns.ts';
 import { type ArrowRows, columnDefinition, parameterRows } from './arrow-parameters.ts';
 import type { FlightLogin } from './flight-login.ts';
@@ -21,10 +21,7 @@ export async function ingest(
 ): Promise<number> {
   const { table, schema: database, temporary, transactionId, tableDefinitionOptions: options } = command;
   if (schema.fields.length === 0) throw new RpcError('invalid-argument', 'the data has no columns');
-  const name =
-    database === undefined || database === ''
-      ? quoteIdentifier(table)
-      : `${quoteIdentifier(database)}.${quoteIdentifier(table)}`;
+  const name = database === undefined || database === '' ? quoteIdentifier(table) : quoteQualified(database, table);
   const session = await login.sessionOf(transactionId);
   const run = async (sql: string): Promise<void> => void (await session.query(sql).affectedRows());
   if (options?.ifExists === REPLACE) await run(`DROP TABLE IF EXISTS ${name}`);

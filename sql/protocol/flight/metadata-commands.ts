@@ -4,6 +4,7 @@ import type { Schema } from 'apache-arrow';
 import { reportIfBug } from '../../../base/index.ts';
 import { flightSql } from '../../../base/rpc/index.ts';
 import type { Batch, Datum } from '../../../engine/index.ts';
+import { quoteQualified } from '../../../parser/index.ts';
 import type { Arrow } from './arrow-columns.ts';
 import { type ArrowMessage, BatchWriter, openingMessage, schemaMessage, schemaOf } from './arrow-messages.ts';
 import { type CatalogQuery, catalogQueries } from './catalog-queries.ts';
@@ -46,7 +47,7 @@ export async function* metadataMessages(
 }
 
 async function* batchesOf(arrow: Arrow, session: FlightSession, query: CatalogQuery): AsyncGenerator<Batch> {
-  const result = session.query(query.sql);
+  const result = session.queryWith(query.sql, query.values ?? []);
   for (let batch = await result.next(); batch !== null; batch = await result.next()) {
     yield query.describesTables === true ? await withSchemas(arrow, session, batch) : batch;
   }
@@ -56,8 +57,8 @@ async function* batchesOf(arrow: Arrow, session: FlightSession, query: CatalogQu
 async function withSchemas(arrow: Arrow, session: FlightSession, batch: Batch): Promise<Batch> {
   const values: Datum[] = [];
   for (let row = 0; row < batch.length; row++) {
-    const [, database, table] = batch.columns.map((column) => String(column.values[row]).replaceAll('`', '``'));
-    values.push(await schemaOfTable(arrow, session, `\`${database}\`.\`${table}\``));
+    const [, database, table = ''] = batch.columns.map((column) => String(column.values[row]));
+    values.push(await schemaOfTable(arrow, session, quoteQualified(database, table)));
   }
   const [first] = batch.columns;
   return first === undefined ? batch : { ...batch, columns: [...batch.columns, { ...first, values }] };

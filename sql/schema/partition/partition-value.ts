@@ -9,7 +9,7 @@ import {
   textFunction,
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
-import { parseExpression } from '../../../parser/index.ts';
+import { parseExpression, quotePartitionValue } from '../../../parser/index.ts';
 
 export const MAXVALUE = 'MAXVALUE';
 
@@ -22,13 +22,8 @@ export function valueText(value: Datum, type: FieldType): string {
     case 'bytes':
       return `_binary 0x${Buffer.from(value as Uint8Array).toString('hex')}`;
     default:
-      return quoteText(textFunction(type)(value));
+      return quotePartitionValue(textFunction(type)(value));
   }
-}
-
-/** Control characters are not escaped. */
-function quoteText(text: string): string {
-  return `'${text.replaceAll('\\', '\\\\').replaceAll("'", "''")}'`;
 }
 
 /** Parses the output of `valueText`: a single value or a tuple (a, b, c). */

@@ -9,8 +9,7 @@ import {
   sqlErrors,
   tryParseJson,
 } from '../../../engine/index.ts';
-import type { UserOptions } from '../../../parser/index.ts';
-import { quoteIdentifier } from '../../../parser/index.ts';
+import { escapeQuotes, quoteAccount, type UserOptions } from '../../../parser/index.ts';
 import { type Account, LIMIT_NAMES, type PasswordPolicy } from './account-store.ts';
 import { roleListText } from './roles.ts';
 
@@ -114,28 +113,24 @@ export function createUserText(account: Account): string {
   const limited = LIMIT_NAMES.flatMap((name) => (limits?.[name] ? [`${name.toUpperCase()} ${limits[name]}`] : []));
   const metadata = metadataOf(account);
   return [
-    `CREATE USER ${quoteIdentifier(user)}@${quoteIdentifier(host)} IDENTIFIED WITH '${plugin}'`,
+    `CREATE USER ${quoteAccount({ user, host })} IDENTIFIED WITH '${plugin}'`,
     authentication !== '' && `AS ${secret}`,
     defaultRoles.length > 0 && `DEFAULT ROLE ${roleListText(defaultRoles)}`,
     `REQUIRE ${requiredText(account)}`,
     limited.length > 0 && `WITH ${limited.join(' ')}`,
     `PASSWORD EXPIRE${expiryText(account)} ACCOUNT ${locked ? 'LOCK' : 'UNLOCK'}`,
     ...policyTexts(account.policy ?? {}),
-    metadata !== undefined && `ATTRIBUTE ${quoted(new Json(metadata).toString())}`,
+    metadata !== undefined && `ATTRIBUTE '${escapeQuotes(new Json(metadata).toString())}'`,
   ]
     .filter((part) => part !== false)
     .join(' ');
-}
-
-function quoted(text: string): string {
-  return `'${text.replace(/['\\]/g, '\\$&')}'`;
 }
 
 function requiredText({ requireTls, certificate }: Account): string {
   if (!requireTls || certificate === undefined) return requireTls ? 'SSL' : 'NONE';
   const parts = (['subject', 'issuer', 'cipher'] as const).flatMap((name) => {
     const value = certificate[name];
-    return value === undefined ? [] : [`${name.toUpperCase()} ${quoted(value)}`];
+    return value === undefined ? [] : [`${name.toUpperCase()} '${escapeQuotes(value)}'`];
   });
   return parts.length === 0 ? 'X509' : parts.join(' ');
 }

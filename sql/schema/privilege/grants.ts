@@ -1,7 +1,13 @@
 /** Adds and removes the grants of an account, and formats them for SHOW GRANTS. */
 
 import { sqlErrors } from '../../../engine/index.ts';
-import { type Privilege, type PrivilegeLevel, quoteIdentifier } from '../../../parser/index.ts';
+import {
+  type Privilege,
+  type PrivilegeLevel,
+  quoteAccount,
+  quoteIdentifier,
+  quoteQualified,
+} from '../../../parser/index.ts';
 import type { Account, Grant } from './account-store.ts';
 import {
   ALL,
@@ -170,7 +176,7 @@ export function removeGrant(
 function objectText({ schema, object }: Grant): string {
   const part = (name: string): string => (name === '*' ? '*' : quoteIdentifier(name));
   const routine = routineOf(object);
-  if (routine !== undefined) return `${routine.type} ${quoteIdentifier(schema)}.${quoteIdentifier(routine.name)}`;
+  if (routine !== undefined) return `${routine.type} ${quoteQualified(schema, routine.name)}`;
   return `${part(schema)}.${part(object)}`;
 }
 
@@ -233,7 +239,7 @@ export function grantTexts(
   listed = DYNAMIC_PRIVILEGES,
 ): readonly string[] {
   const grants = using.length === 0 ? account.grants : addedUp([account, ...using]);
-  const to = `${quoteIdentifier(account.user)}@${quoteIdentifier(account.host)}`;
+  const to = quoteAccount(account);
   const row = (what: string, grant: Grant): string =>
     `GRANT ${what} ON ${objectText(grant)} TO ${to}${grant.grantOption ? ' WITH GRANT OPTION' : ''}`;
   const global = grants.find(({ schema }) => schema === '*');
@@ -253,10 +259,7 @@ export function grantTexts(
       if ((grant.object === '*') === isOnDatabase) rows.push(row(privilegeText(grant, DATABASE_PRIVILEGES), grant));
     }
   }
-  const roles = account.roles.map(({ role, adminOption }) => {
-    const at = role.lastIndexOf('@');
-    return { name: `${quoteIdentifier(role.slice(0, at))}@${quoteIdentifier(role.slice(at + 1))}`, adminOption };
-  });
+  const roles = account.roles.map(({ role, adminOption }) => ({ name: quoteAccount(role), adminOption }));
   for (const withAdmin of [false, true]) {
     const names = roles.filter(({ adminOption }) => adminOption === withAdmin).map(({ name }) => name);
     if (names.length > 0) rows.push(`GRANT ${names.sort().join(',')} TO ${to}${withAdmin ? ' WITH ADMIN OPTION' : ''}`);

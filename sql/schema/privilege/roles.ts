@@ -1,6 +1,6 @@
 /** Roles: which ones an account has, which a login activates, and how they inherit from each other. */
 
-import { quoteIdentifier } from '../../../parser/index.ts';
+import { quoteAccount } from '../../../parser/index.ts';
 import type { Account, AccountStore } from './account-store.ts';
 import { globalPrivileges } from './granted.ts';
 
@@ -65,9 +65,8 @@ export function isSystemRole(store: AccountStore, role: string): boolean {
 /** CURRENT_ROLE(). */
 export function roleListText(roles: readonly string[]): string {
   if (roles.length === 0) return 'NONE';
-  const text = (role: string): string => {
-    const at = role.lastIndexOf('@');
-    return `${quoteIdentifier(role.slice(0, at))}@${quoteIdentifier(role.slice(at + 1))}`;
-  };
-  return roles.map(text).sort().join(',');
+  return roles
+    .map((role) => quoteAccount(role))
+    .sort()
+    .join(',');
 }

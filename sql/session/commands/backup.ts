@@ -2,7 +2,7 @@
 
 import { ExpectedError, LOGICALS_PER_MS } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
-import type { BackupStatement } from '../../../parser/index.ts';
+import { type BackupStatement, quoteIdentifier } from '../../../parser/index.ts';
 import { ObjectRestore, type RestoredItem } from '../../execution/ddl/recovery/restored-objects.ts';
 import type { BackupRecord, Backups, LogBackupStatus, ObjectName, RestoreOptions } from '../../statement/backups.ts';
 import type { Answer, Session } from '../state/session.ts';
@@ -208,7 +208,7 @@ function time(ms: number | undefined): string {
 
 function columns(values: Readonly<Record<string, string>>): string {
   return Object.entries(values)
-    .map(([name, value]) => `${value} AS \`${name}\``)
+    .map(([name, value]) => `${value} AS ${quoteIdentifier(name)}`)
     .join(', ');
 }
 

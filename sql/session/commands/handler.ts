@@ -5,7 +5,7 @@
 
 import type { ValueOrPromise } from '../../../base/index.ts';
 import { type Batch, type Datum, type IndexInfo, SqlError, sqlErrors, type TableInfo } from '../../../engine/index.ts';
-import { type HandlerRead, type HandlerStatement, quoteIdentifier } from '../../../parser/index.ts';
+import { type HandlerRead, type HandlerStatement, quoteIdentifier, quoteQualified } from '../../../parser/index.ts';
 import type { BoundParameter, ResultWriter } from '../../protocol/mysql/session-port.ts';
 import type { ResultColumn } from '../../statement/result.ts';
 import { CapturingWriter } from '../state/capture.ts';
@@ -48,7 +48,7 @@ async function readRows(
   const keys = order.map((column) => `${alias}.${quoteIdentifier(column.name)}`);
   const conditions = [condition.text, ...(read.where === undefined ? [] : [`(${read.where})`])];
   const sorted = order.map(({ descending }, i) => `${keys[i]}${descending === isBackward ? '' : ' DESC'}`);
-  const text = `SELECT ${alias}.*, ${keys.join(', ')} FROM ${quoteIdentifier(open.database)}.${quoteIdentifier(open.table.name)} AS ${alias}
+  const text = `SELECT ${alias}.*, ${keys.join(', ')} FROM ${quoteQualified(open.database, open.table.name)} AS ${alias}
     WHERE ${conditions.join(' AND ')} ORDER BY ${sorted.join(', ')} LIMIT ${read.limit ?? 1}`;
   session.statements.unbound = [...condition.parameters, ...session.statements.unbound];
   const writer = new HandlerWriter(answer.writer, order.length);

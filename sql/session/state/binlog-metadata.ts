@@ -4,7 +4,7 @@
  */
 
 import { findCharset, findCollation, textFunction } from '../../../engine/index.ts';
-import type { Expression, ParameterMarker, Statement } from '../../../parser/index.ts';
+import { type Expression, type ParameterMarker, quoteLoggedString, type Statement } from '../../../parser/index.ts';
 import type { BoundParameter } from '../../protocol/mysql/session-port.ts';
 import { EXACT_FORMAT, PROGRAM_FORMAT, WRITES_FORMAT } from '../../schema/catalog/binlog-records.ts';
 import { CLIENT_COLLATION, type SessionKinds, type SessionSettings } from '../../schema/catalog/interned-settings.ts';
@@ -131,26 +131,11 @@ export function textWithValues(source: Buffer, statement: Statement, parameters:
   return trimmedText(Buffer.from(pieces.join('') + source.toString('utf8', at)));
 }
 
-const ESCAPES: Readonly<Record<string, string>> = {
-  '\0': '\\0',
-  '\n': '\\n',
-  '\r': '\\r',
-  '\x1a': '\\Z',
-  "'": "\\'",
-  '"': '\\"',
-  '\\': '\\\\',
-};
-
-/** Quotes a string as MySQL does in the statements that it generates. */
-export function escapedText(text: string): string {
-  return `'${text.replace(/[\0\n\r\x1a'"\\]/g, (char) => ESCAPES[char] ?? char)}'`;
-}
-
 function literalText({ value, type }: BoundParameter): string {
   if (value === null) return 'NULL';
-  if (value instanceof Uint8Array) return escapedText(Buffer.from(value).toString('utf8'));
+  if (value instanceof Uint8Array) return quoteLoggedString(Buffer.from(value).toString('utf8'));
   const text = textFunction(type)(value) ?? 'NULL';
-  return type.class === 'int' || type.class === 'decimal' || type.class === 'real' ? text : escapedText(text);
+  return type.class === 'int' || type.class === 'decimal' || type.class === 'real' ? text : quoteLoggedString(text);
 }
 
 /** Returns the placeholders in source order. */

@@ -13,7 +13,7 @@ import {
   sqlErrors,
   type TypedValue,
 } from '../../../engine/index.ts';
-import type { Expression, Statement } from '../../../parser/index.ts';
+import { type Expression, quoteString, type Statement } from '../../../parser/index.ts';
 import type { BoundParameter } from '../../protocol/mysql/session-port.ts';
 import { oldestRecoverable } from '../../schema/catalog/recycle-bin.ts';
 import type { StatementTraits } from '../../statement/traits.ts';
@@ -166,7 +166,7 @@ export async function snapshotTimestamp(session: Session, value: Datum): Promise
   const text = value === null ? '' : String(value).trim();
   if (text === '') return undefined;
   const isNumber = /^\d{15,20}$/.test(text) && BigInt(text) <= MAX_TS;
-  const ts = isNumber ? (BigInt(text) as Ts) : await timeOf(session, `'${text.replaceAll(/['\\]/g, '')}'`);
+  const ts = isNumber ? (BigInt(text) as Ts) : await timeOf(session, quoteString(text.replaceAll(/['\\]/g, '')));
   if (ts > (await session.server.storage.currentTs())) throw sqlErrors.readTimestampInFuture();
   return ts;
 }

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EVENT, readQuery } from '../../../binlog/index.ts';
-import { escapedText } from '../../../sql/session/state/binlog-metadata.ts';
+import { quoteLoggedString } from '../../../parser/index.ts';
 import { openLoggedServer } from './logged-server.ts';
 
 test('no statement tells a password', async () => {
@@ -28,7 +28,7 @@ test('no statement tells a password', async () => {
       );
     }
     const { rows } = await server.sql.query("SELECT authentication_string FROM mysql.user WHERE user = 'a'");
-    assert.ok(texts.at(-1)?.endsWith(` AS ${escapedText(rows[0]?.[0] ?? '')}`));
+    assert.ok(texts.at(-1)?.endsWith(` AS ${quoteLoggedString(rows[0]?.[0] ?? '')}`));
   } finally {
     await server.close();
   }

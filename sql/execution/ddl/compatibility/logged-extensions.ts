@@ -5,7 +5,7 @@
 
 import type { TableInfo } from '../../../../engine/index.ts';
 import type * as ddl from '../../../../parser/index.ts';
-import { quoteIdentifier, quoteString } from '../../../../parser/index.ts';
+import { quoteIdentifier, quoteQualified, quoteStringFor } from '../../../../parser/index.ts';
 import { columnarReplicasOf } from '../../../schema/catalog/columnar-replicas.ts';
 import { policyOf } from '../../../schema/placement/placed-table.ts';
 import type { QualifiedName } from '../ddl-context.ts';
@@ -70,6 +70,6 @@ export function extensionStatements(
   hasBackslashEscapes = true,
 ): readonly string[] {
   if (clauses === '') return [];
-  const comment = hasBackslashEscapes ? quoteString(table.comment) : `'${table.comment.replaceAll("'", "''")}'`;
-  return [`ALTER TABLE ${quoteIdentifier(database)}.${quoteIdentifier(name)} COMMENT=${comment}${clauses}`];
+  const comment = quoteStringFor({ noBackslashEscapes: !hasBackslashEscapes }, table.comment);
+  return [`ALTER TABLE ${quoteQualified(database, name)} COMMENT=${comment}${clauses}`];
 }

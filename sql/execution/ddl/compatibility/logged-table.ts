@@ -5,7 +5,7 @@
 
 import type { ColumnInfo, TableInfo } from '../../../../engine/index.ts';
 import type * as ddl from '../../../../parser/index.ts';
-import { DefinitionEditor, quoteIdentifier } from '../../../../parser/index.ts';
+import { DefinitionEditor, quoteIdentifier, quoteQualified } from '../../../../parser/index.ts';
 import { nodesOf } from '../../../planning/binder/ast-walk.ts';
 import { bindRowExpression } from '../../../planning/binder/table-expression.ts';
 import type { JobRecorder } from '../../../schema/catalog/job-recorder.ts';
@@ -45,7 +45,7 @@ function editorOf({ statement }: DdlContext, job: JobRecorder): DefinitionEditor
 }
 
 function nameText({ database, name }: QualifiedName): string {
-  return `${quoteIdentifier(database)}.${quoteIdentifier(name)}`;
+  return quoteQualified(database, name);
 }
 
 function isLoggedOption(option: ddl.TableOption): boolean {

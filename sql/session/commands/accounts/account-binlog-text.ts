@@ -3,20 +3,20 @@
  * depend on the session are resolved. Other statements are logged as they were sent.
  */
 
-import type {
-  AccountName,
-  AlterUser,
-  CreateUser,
-  GrantPrivileges,
-  ProxyStatement,
-  SetPassword,
-  UserOptions,
-  UserSpecification,
-} from '../../../../parser/index.ts';
 import {
+  type AccountName,
+  type AlterUser,
+  type CreateUser,
   DefinitionEditor,
+  type GrantPrivileges,
+  type ProxyStatement,
+  quoteAccount,
   quoteIdentifier,
+  quoteLoggedString,
+  type SetPassword,
   statementSource,
+  type UserOptions,
+  type UserSpecification,
   withoutVersionedComments,
 } from '../../../../parser/index.ts';
 import { accountName } from '../../../schema/privilege/account-store.ts';
@@ -29,7 +29,6 @@ import {
   isForeignPrivilege,
   MYSQL_84_PRIVILEGES,
 } from '../../../schema/privilege/privilege-names.ts';
-import { escapedText } from '../../state/binlog-metadata.ts';
 import type { Session } from '../../state/session.ts';
 import { type AccountStatement, resolveAccount, specificationOf } from './account-names.ts';
 
@@ -102,7 +101,7 @@ function tellsPassword({ password, replace }: UserSpecification): boolean {
 
 function nameText(session: Session, name: AccountName): string {
   const { user, host } = resolveAccount(session, name);
-  return `${escapedText(user)}@${escapedText(host)}`;
+  return `${quoteLoggedString(user)}@${quoteLoggedString(host)}`;
 }
 
 function createText(
@@ -115,7 +114,7 @@ function createText(
   );
   const roles = defaultRoles.map((role) => {
     const { user, host } = resolveAccount(session, role);
-    return `${quoteIdentifier(user)}@${quoteIdentifier(host)}`;
+    return quoteAccount({ user, host });
   });
   return [
     `CREATE USER ${ifNotExists ? 'IF NOT EXISTS ' : ''}${specified.join(',')}`,
@@ -144,7 +143,7 @@ function credentialsText(session: Session, given: UserSpecification, hashOf: Has
   const name = plugin ?? (isNew ? undefined : known) ?? 'caching_sha2_password';
   return [
     isNew || hasSecret || plugin !== undefined ? ` IDENTIFIED WITH '${name}'` : '',
-    hasSecret ? ` AS ${escapedText(hashOf(given))}` : '',
+    hasSecret ? ` AS ${quoteLoggedString(hashOf(given))}` : '',
     retainCurrent ? ' RETAIN CURRENT PASSWORD' : '',
     discardOld ? ' DISCARD OLD PASSWORD' : '',
   ].join('');
@@ -163,15 +162,15 @@ function optionTexts({ require, resources, password, locked, comment, attribute 
     ...texts.filter((text) => text.startsWith('PASSWORD EXPIRE')),
     ...(locked === undefined ? [] : [`ACCOUNT ${locked ? 'LOCK' : 'UNLOCK'}`]),
     ...PASSWORD_OPTIONS.flatMap((start) => texts.filter((text) => text.startsWith(start))),
-    ...(comment === undefined ? [] : [`COMMENT ${escapedText(comment)}`]),
-    ...(attribute === undefined ? [] : [`ATTRIBUTE ${escapedText(attribute)}`]),
+    ...(comment === undefined ? [] : [`COMMENT ${quoteLoggedString(comment)}`]),
+    ...(attribute === undefined ? [] : [`ATTRIBUTE ${quoteLoggedString(attribute)}`]),
   ];
 }
 
 function requireText(require: NonNullable<UserOptions['require']>): string {
   if (typeof require === 'string') return require.toUpperCase();
   const items = ['subject', 'issuer', 'cipher'].flatMap((wanted) => require.filter(({ name }) => name === wanted));
-  return items.map(({ name, value }) => `${name.toUpperCase()} ${escapedText(value)}`).join(' ');
+  return items.map(({ name, value }) => `${name.toUpperCase()} ${quoteLoggedString(value)}`).join(' ');
 }
 
 function grantText(session: Session, statement: GrantPrivileges): string {

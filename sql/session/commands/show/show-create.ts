@@ -5,9 +5,11 @@ import { sqlErrors } from '../../../../engine/index.ts';
 import {
   type AccountName,
   NONRESERVED_WORDS,
+  quoteAnsiIdentifier,
   RESERVED_WORDS,
   type ShowTarget,
   type TableName,
+  unquoteName,
 } from '../../../../parser/index.ts';
 import { createUserText } from '../../../schema/privilege/account-options.ts';
 import { type Account, accountName } from '../../../schema/privilege/account-store.ts';
@@ -159,9 +161,9 @@ function asQuoted(session: Session, text: string): string {
   if (!isAnsi && !mayBeBare) return text;
   return text.replace(QUOTED, (whole: string, quoted: string | undefined) => {
     if (quoted === undefined) return whole;
-    const name = quoted.replaceAll('``', '`');
+    const name = unquoteName(whole);
     if (mayBeBare && PLAIN.test(name) && !KEYWORDS.has(name.toUpperCase())) return name;
-    return isAnsi ? `"${name.replaceAll('"', '""')}"` : whole;
+    return isAnsi ? quoteAnsiIdentifier(name) : whole;
   });
 }
 

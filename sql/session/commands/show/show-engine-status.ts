@@ -2,7 +2,7 @@
 
 import { physicalMsOf, type Ts } from '../../../../base/index.ts';
 import { fieldTypes } from '../../../../engine/index.ts';
-import { quoteIdentifier } from '../../../../parser/index.ts';
+import { quoteQualified } from '../../../../parser/index.ts';
 import type { Deadlock } from '../../monitoring/locks/deadlock-log.ts';
 import { lockText, type NamedTable, tablesById } from '../../monitoring/locks/lock-text.ts';
 import type { ReportedLock, TransactionReport } from '../../monitoring/locks/transaction-reports.ts';
@@ -86,7 +86,7 @@ function transactionLines(report: TransactionReport, nowMs: number): string[] {
 function lockLines(lock: ReportedLock | Pick<ReportedLock, 'start'>, id: string, tables: Tables): string[] {
   const text = lockText({ mode: 'key', ...lock }, tables);
   if (text === undefined) return [];
-  const table = `${quoteIdentifier(text.table.database)}.${quoteIdentifier(text.table.info.name)}`;
+  const table = quoteQualified(text.table.database, text.table.info.name);
   const mode = 'mode' in lock ? ` lock_mode ${text.mode}` : '';
   if (text.index === null) return [`TABLE LOCK table ${table} trx id ${id}${mode}`];
   return [`RECORD LOCKS index ${text.index} of table ${table} trx id ${id}${mode}: ${text.data}`];

@@ -1,5 +1,7 @@
 /** The information_schema queries that implement simple SHOW statements, with MySQL's column names. */
 
+import { quoteIdentifier } from '../../../../parser/index.ts';
+
 interface FixedQuery {
   readonly firstColumn: string;
   readonly text: string;
@@ -14,7 +16,7 @@ function query(
   /** The column that LIKE filters. The default is the first one. */
   named = columns[0]?.[1] ?? '',
 ): FixedQuery {
-  const list = columns.map(([column, title]) => `${column} AS \`${title}\``).join(', ');
+  const list = columns.map(([column, title]) => `${column} AS ${quoteIdentifier(title)}`).join(', ');
   return {
     firstColumn: named,
     text: `SELECT ${list} FROM information_schema.${table}`,

@@ -10,7 +10,7 @@ import {
   type TableInfo,
   tableRanges,
 } from '../../../../engine/index.ts';
-import type { ShowTarget, TableName } from '../../../../parser/index.ts';
+import { quoteIdentifier, type ShowTarget, type TableName } from '../../../../parser/index.ts';
 import type { ClusterView, RegionStatus } from '../../../../tikv-lite/index.ts';
 import { sqlErrorOfPd } from '../../cluster/pd-errors.ts';
 import { shownFigures } from '../../cluster/region-figures.ts';
@@ -81,7 +81,7 @@ export async function showTableRegions(
     answerRows(session, COLUMNS, rows, answer);
     return;
   }
-  const names = COLUMNS.map(({ name }) => `\`${name}\``).join(', ');
+  const names = COLUMNS.map(({ name }) => quoteIdentifier(name)).join(', ');
   const literal = (value: Datum): string => (typeof value === 'string' ? `'${value}'` : String(value));
   const values = rows.map((row) => `ROW(${row.map(literal).join(', ')})`).join(', ');
   await session.statements.runText(`SELECT * FROM (VALUES ${values}) AS shown (${names})${where}`, answer);

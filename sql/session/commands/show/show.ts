@@ -8,6 +8,7 @@ import { sqlErrors } from '../../../../engine/index.ts';
 import {
   type DescribeTable,
   quoteIdentifier,
+  quoteStringFor,
   type ShowFilter,
   type ShowStatement,
   type ShowTarget,
@@ -16,7 +17,6 @@ import {
 import type { Answer, Session } from '../../state/session.ts';
 import { showBackups } from '../backup.ts';
 import { showBindings } from '../bindings.ts';
-import { quoteText } from '../quoted.ts';
 import { showBinaryLogs } from './show-binary-logs.ts';
 import { showCreate } from './show-create.ts';
 import { isPlacement, showPlacement } from './show-placement.ts';
@@ -27,7 +27,7 @@ import { showTableRegions } from './show-regions.ts';
 function condition(session: Session, filter: ShowFilter | undefined, firstColumn: string, source: Buffer): string {
   if (filter === undefined) return '';
   if (filter.kind === 'like')
-    return ` WHERE ${quoteIdentifier(firstColumn)} LIKE ${quoteText(session, filter.pattern)}`;
+    return ` WHERE ${quoteIdentifier(firstColumn)} LIKE ${quoteStringFor(session.state.sqlMode, filter.pattern)}`;
   return ` WHERE ${source.toString('utf8', filter.condition.start, filter.condition.end)}`;
 }
 
@@ -168,7 +168,7 @@ function tablesQuery(
     firstColumn: title,
     text:
       `SELECT TABLE_NAME AS ${quoteIdentifier(title)}${type} FROM information_schema.TABLES ` +
-      `WHERE TABLE_SCHEMA = ${quoteText(session, database)}`,
+      `WHERE TABLE_SCHEMA = ${quoteStringFor(session.state.sqlMode, database)}`,
   };
 }
 
@@ -179,14 +179,14 @@ function inDatabase(
 ): ShowQuery {
   const database = requireDatabase(session, given);
   const { text, firstColumn, schemaColumn } = SHOW_QUERIES[kind];
-  return { firstColumn, text: `${text} WHERE ${schemaColumn} = ${quoteText(session, database)}` };
+  return { firstColumn, text: `${text} WHERE ${schemaColumn} = ${quoteStringFor(session.state.sqlMode, database)}` };
 }
 
 /** Throws 1146 for a table that does not exist. */
 function inTable(session: Session, table: TableName, kind: 'index', firstColumn: string): ShowQuery {
   const database = requireDatabase(session, table.schema?.name);
   session.planner.fieldList(database, table.name.name);
-  const where = `TABLE_SCHEMA = ${quoteText(session, database)} AND TABLE_NAME = ${quoteText(session, table.name.name)}`;
+  const where = `TABLE_SCHEMA = ${quoteStringFor(session.state.sqlMode, database)} AND TABLE_NAME = ${quoteStringFor(session.state.sqlMode, table.name.name)}`;
   return { firstColumn, text: `${SHOW_QUERIES[kind].text} WHERE ${where}` };
 }
 
@@ -200,8 +200,8 @@ function columnsQuery(session: Session, table: TableName, full: boolean): ShowQu
     text:
       `SELECT COLUMN_NAME AS \`Field\`, COLUMN_TYPE AS \`Type\`, ${collation}IS_NULLABLE AS \`Null\`, ` +
       `COLUMN_KEY AS \`Key\`, COLUMN_DEFAULT AS \`Default\`, EXTRA AS \`Extra\`${rest} ` +
-      `FROM information_schema.COLUMNS WHERE TABLE_SCHEMA = ${quoteText(session, database)} ` +
-      `AND TABLE_NAME = ${quoteText(session, table.name.name)}`,
+      `FROM information_schema.COLUMNS WHERE TABLE_SCHEMA = ${quoteStringFor(session.state.sqlMode, database)} ` +
+      `AND TABLE_NAME = ${quoteStringFor(session.state.sqlMode, table.name.name)}`,
   };
 }
 
@@ -218,6 +218,6 @@ function processListQuery(full: boolean): ShowQuery {
 export function runDescribe(session: Session, statement: DescribeTable, answer: Answer): ValueOrPromise<void> {
   const { text } = columnsQuery(session, statement.table, false);
   const { column } = statement;
-  const like = column === undefined ? '' : ` AND COLUMN_NAME LIKE ${quoteText(session, column)}`;
+  const like = column === undefined ? '' : ` AND COLUMN_NAME LIKE ${quoteStringFor(session.state.sqlMode, column)}`;
   return describe(session, statement.table, `${text}${like}`, answer);
 }
