@@ -1,6 +1,6 @@
 /** Validates a table's existing rows against new CHECK and FOREIGN KEY constraints. */
 
-import { type Key, type KeyRange, prefixRange } from '../../../base/index.ts';
+import { type Key, type KeyRange, LruCache, prefixRange } from '../../../base/index.ts';
 import {
   type Datum,
   encodeHandleValues,
@@ -76,17 +76,16 @@ function referenceTest(context: DdlContext, database: string, table: TableInfo, 
   const isSelf = key.referencedTable === table.name && key.referencedDatabase === database;
   const parent = isSelf ? table : context.catalog.snapshot().table(key.referencedDatabase, key.referencedTable);
   const own = offsetsOf(table, key.columns);
-  const known = new Set<Key>();
+  const known = new LruCache<Key, true>(MAX_KNOWN);
   return async (row, reader) => {
     const wanted = own.map((offset) => row[offset] ?? null);
     if (wanted.includes(null)) return;
     const range = parent && parentRange(context, parent, key, wanted);
-    if (range !== undefined && known.has(range.start)) return;
+    if (range !== undefined && known.entries.has(range.start)) return;
     if (range === undefined || !(await hasKeys(reader, range))) {
       throw sqlErrors.noReferencedRow2(describeForeignKey(database, table.name, key));
     }
-    if (known.size >= MAX_KNOWN) known.clear();
-    known.add(range.start);
+    known.set(range.start, true);
   };
 }
 

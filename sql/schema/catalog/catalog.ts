@@ -9,6 +9,7 @@
 import {
   type Clock,
   type KeyRange,
+  LruCache,
   NO_TS,
   pause,
   reportIfBug,
@@ -315,7 +316,7 @@ export class Catalog {
   readonly #virtualSchemas = new Map<string, VirtualSchema>();
   #snapshot: CatalogSnapshot;
   /** Old snapshots by schema version. */
-  readonly #past = new Map<number, CatalogSnapshot>();
+  readonly #past = new LruCache<number, CatalogSnapshot>(MAX_PAST);
   /** The storage without lease checks, used to load the schema that the lease covers. */
   readonly #storage: Storage;
   #lastChange: Promise<unknown> = Promise.resolve();
@@ -426,7 +427,6 @@ export class Catalog {
     const history = version > newest.version ? reader : this.#storage.snapshot(await this.#storage.currentTs());
     const databases = await readDatabasesFrom(newest, version, { reader, history });
     const past = new CatalogSnapshot(version, ts, databases, new Map(this.#virtualSchemas));
-    if (this.#past.size >= MAX_PAST) this.#past.clear();
     this.#past.set(version, past);
     return past;
   }

@@ -4,7 +4,7 @@
  * immutable KV record, and a transaction's changes carry only its number (`Transaction.beginStatement`).
  */
 
-import { type Key, type KeyRange, keyOf, prefixRange, reportIfBug } from '../../../base/index.ts';
+import { type Key, type KeyRange, keyOf, LruCache, prefixRange, reportIfBug } from '../../../base/index.ts';
 import { MAX_SESSION_KIND, type Reader, type Storage } from '../../../tikv-lite/index.ts';
 import { inTransaction } from './metadata-transaction.ts';
 
@@ -55,12 +55,12 @@ export class SessionKind {
   }
 }
 
-/** The cache is cleared when it reaches this size. */
+/** The number of combinations that are cached. */
 const MAX_KNOWN = 4096;
 
 export class SessionKinds {
   readonly #storage: Storage;
-  readonly #known = new Map<string, SessionKind>();
+  readonly #known = new LruCache<string, SessionKind>(MAX_KNOWN);
   #numbering: Promise<void> = Promise.resolve();
   /** The binlog's event format, as last read. */
   eventFormat = 1;
@@ -74,7 +74,6 @@ export class SessionKinds {
     let kind = this.#known.get(name);
     if (kind === undefined) {
       kind = new SessionKind(settings);
-      if (this.#known.size >= MAX_KNOWN) this.#known.clear();
       this.#known.set(name, kind);
       this.#number(kind, name);
     }

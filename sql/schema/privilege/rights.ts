@@ -3,6 +3,7 @@
  * apart from its caches, and is replaced when grants change.
  */
 
+import { LruCache } from '../../../base/index.ts';
 import type { Account } from './account-store.ts';
 import {
   databaseMatches,
@@ -20,7 +21,7 @@ import { COLUMN_PRIVILEGES, DATABASE_PRIVILEGES, GRANT_OPTION, TABLE_PRIVILEGES 
 const ALL_ON_TABLE: readonly string[] = [...TABLE_PRIVILEGES, GRANT_OPTION];
 export const EVERYTHING_ON_TABLE: Privileges = new Set(ALL_ON_TABLE);
 
-/** The size limit of the database and table caches. A full cache is cleared. */
+/** The size limit of the database and table caches. Every statement reads them, so a hit does not reorder them. */
 const MAX_REMEMBERED = 1024;
 
 /** A table, and the privileges held on its database. */
@@ -47,8 +48,9 @@ export class Rights {
   /** The global privileges cover every table, so table and column grants need not be checked. */
   readonly #isAllOnTables: boolean;
   readonly #of: RightsOf;
-  readonly #databases = new Map<string, Privileges>();
-  readonly #tables = new Map<string, TableGrants | undefined>();
+  readonly #databases = new LruCache<string, Privileges>(MAX_REMEMBERED);
+  /** False stands for a table without grants. */
+  readonly #tables = new LruCache<string, TableGrants | false>(MAX_REMEMBERED);
 
   constructor(of: RightsOf) {
     this.#of = of;
@@ -59,10 +61,9 @@ export class Rights {
 
   /** Granted on the database itself. */
   onDatabase(database: string): Privileges {
-    let found = this.#databases.get(database);
+    let found = this.#databases.entries.get(database);
     if (found === undefined) {
       found = this.#granted(database, databaseMatches);
-      if (this.#databases.size >= MAX_REMEMBERED) this.#databases.clear();
       this.#databases.set(database, found);
     }
     return found;
@@ -82,13 +83,14 @@ export class Rights {
   /** Granted on the table itself and on its columns. */
   onTable(database: string, table: string): TableGrants | undefined {
     const key = `${database}\0${table}`;
-    if (!this.#tables.has(key)) {
-      if (this.#tables.size >= MAX_REMEMBERED) this.#tables.clear();
+    let found = this.#tables.entries.get(key);
+    if (found === undefined) {
       const own = this.#of.own.find((account) => tableGrants([account], database, table) !== undefined);
       const from = own === undefined ? this.#of.roles : [own, ...this.#of.roles];
-      this.#tables.set(key, tableGrants(from, database, table));
+      found = tableGrants(from, database, table) ?? false;
+      this.#tables.set(key, found);
     }
-    return this.#tables.get(key);
+    return found || undefined;
   }
 
   /** Returns whether some global privilege applies to every database. */

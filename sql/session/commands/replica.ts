@@ -203,7 +203,7 @@ async function start(session: Session, command: Command<'start'>, all: readonly 
 function unloggedGtids({ server: { binlog, globals, recentGtids } }: Session): GtidSet {
   if (binlog !== undefined && binlog.written.file !== '') return GtidSet.empty;
   const purged = String(globals.get(requireVariable('gtid_purged')) ?? '').replace(/^\s*\+/, '');
-  return gtidsOf([purged, ...recentGtids].join());
+  return gtidsOf([purged, ...recentGtids.entries.keys()].join());
 }
 
 function untilOf(options: readonly ReplicationOption[]): UntilCondition | undefined {

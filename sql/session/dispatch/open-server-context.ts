@@ -3,6 +3,7 @@
 import {
   type Env,
   type Logger,
+  LruCache,
   type MemoryBudget,
   memoryShares,
   type OutsideFiles,
@@ -40,7 +41,7 @@ import { serverUuid } from '../replication/server-uuid.ts';
 import { GroupStore } from '../resource-groups/group-store.ts';
 import { ResourceControl } from '../resource-groups/resource-control.ts';
 import type { ColumnarStatus } from '../state/columnar-status.ts';
-import { MAX_TRANSACTION_BYTES } from '../state/limits.ts';
+import { MAX_RECENT_GTIDS, MAX_TRANSACTION_BYTES } from '../state/limits.ts';
 import type { PlanOffload } from '../state/plan-offload.ts';
 import type { ServerContext } from '../state/server-context.ts';
 import type { StatementPlanner } from '../state/statement-planner.ts';
@@ -236,7 +237,7 @@ export async function openServerContext(
     clockHistory: new ClockHistory(options.storageClock ?? env.clock, storage),
     backups: options.backups,
     files: serverFilesOf(options),
-    recentGtids: new Set<string>(),
+    recentGtids: new LruCache<string, true>(MAX_RECENT_GTIDS),
     openDecoder: options.openDecoder,
     replicas,
     version,

@@ -7,9 +7,6 @@ import { traitsOf } from '../../statement/traits.ts';
 import { endsPrepared, hasExactLog } from '../commands/xa.ts';
 import type { Answer, Session } from '../state/session.ts';
 
-/** The number of GTIDs remembered between their commit on this server and their appearance in the binlog. */
-const MAX_RECENT = 4096;
-
 /** Runs a statement while GTID_NEXT is a GTID. */
 export async function runUnderGtid(
   session: Session,
@@ -66,8 +63,7 @@ async function endUnderGtid(session: Session, statement: Statement, run: () => V
 function remember({ gtidNext, server }: Session): void {
   const { owned } = gtidNext;
   if (owned === undefined) return;
-  if (server.recentGtids.size >= MAX_RECENT) server.recentGtids.clear();
-  server.recentGtids.add(owned);
+  server.recentGtids.set(owned, true);
 }
 
 /** Records the GTID in the open transaction, or in a new one, so that it is logged even without changes. */

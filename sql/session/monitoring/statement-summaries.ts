@@ -3,7 +3,7 @@
  * map lookup and a few additions. The digest text is built only the first time that a statement is seen.
  */
 
-import { type Clock, detachString } from '../../../base/index.ts';
+import { type Clock, detachString, LruCache } from '../../../base/index.ts';
 import { digestText, namesPassword, type ParserMode, withoutSecrets } from '../../../parser/index.ts';
 import { StatementTotals } from './account-activity.ts';
 import { MAX_STATEMENT_SUMMARIES, MAX_SUMMARY_SAMPLE_CHARACTERS } from './limits.ts';
@@ -121,7 +121,7 @@ export class StatementSummaries {
   /** By database, then by the hash of the normalised text. */
   readonly #byHash = new Map<string | null, Map<number, StatementSummary>>();
   #knownHashes = 0;
-  readonly #byText = new Map<string, StatementSummary>();
+  readonly #byText = new LruCache<string, StatementSummary>(MAX_KNOWN_TEXTS);
   #others = new StatementSummary(null, null, null);
 
   constructor(clock: Clock) {
@@ -154,10 +154,10 @@ export class StatementSummaries {
   #ofText(schema: string | null, text: Buffer, mode: ParserMode, maxKnownBytes: number): StatementSummary {
     if (text.length > maxKnownBytes) return this.#ofDigest(schema, text, mode);
     const key = `${schema ?? ''}\0${text.toString('latin1')}`;
-    const known = this.#byText.get(key);
+    // Every BEGIN and COMMIT gets here, so a hit does not reorder the cache.
+    const known = this.#byText.entries.get(key);
     if (known !== undefined) return known;
     const summary = this.#ofDigest(schema, text, mode);
-    if (this.#byText.size >= MAX_KNOWN_TEXTS) this.#byText.clear();
     this.#byText.set(key, summary);
     return summary;
   }

@@ -9,7 +9,7 @@
  * the young generation takes to fill up.
  */
 
-import { registerHeapCache } from '../../../base/index.ts';
+import { LruCache, registerHeapCache } from '../../../base/index.ts';
 import { type Datum, Decimal, type FieldType, fieldTypes } from '../../../engine/index.ts';
 import { type Normalized, type Normalizer, SLOT } from '../../../parser/index.ts';
 import type { ExecutablePlan, StatementKind } from '../../statement/statement-context.ts';
@@ -49,7 +49,7 @@ export class PlanCache {
   #young = new Map<number, Entry[]>();
   #old = new Map<number, Entry[]>();
   /** The hashes of uncached texts that have been seen once. */
-  readonly #seenOnce = new Set<number>();
+  readonly #seenOnce = new LruCache<number, true>(GENERATION_SIZE);
   readonly #generationBytes: number;
   #youngBytes = 0;
   hits = 0;
@@ -129,9 +129,8 @@ export class PlanCache {
 
   /** Returns whether a plan for this hash should be cached, which is the case if the text has been seen before. */
   isWorthKeeping(hash: number): boolean {
-    if (this.#entries(hash) !== undefined || this.#seenOnce.delete(hash)) return true;
-    if (this.#seenOnce.size >= GENERATION_SIZE) this.#seenOnce.clear();
-    this.#seenOnce.add(hash);
+    if (this.#entries(hash) !== undefined || this.#seenOnce.entries.has(hash)) return true;
+    this.#seenOnce.set(hash, true);
     return false;
   }
 

@@ -7,6 +7,7 @@
  * session state makes the plan uncacheable, so nothing can affect a cached plan without being part of its key.
  */
 
+import { LruCache } from '../../../base/index.ts';
 import type {
   Collation,
   Datum,
@@ -70,10 +71,7 @@ export interface PlanSettings {
   readonly variables: ReadonlyMap<string, TypedValue>;
 }
 
-/**
- * The maximum number of distinct settings. Beyond it the pool is cleared, and later sessions share no plans with
- * earlier ones.
- */
+/** The maximum number of distinct settings. Sessions that ask for evicted settings share no plans with earlier ones. */
 const MAX_SETTINGS = 4096;
 
 /** The inputs from which a session's settings are built. */
@@ -83,7 +81,7 @@ export type SettingsSource = Omit<PlanSettings, 'id' | 'variables'> & {
 
 /** Interns equal settings across all sessions of a server. */
 export class PlanSettingsPool {
-  readonly #known = new Map<string, PlanSettings>();
+  readonly #known = new LruCache<string, PlanSettings>(MAX_SETTINGS);
   #lastId = 0;
 
   get(source: SettingsSource): PlanSettings {
@@ -112,7 +110,6 @@ export class PlanSettingsPool {
         variables,
         prepared: source.prepared,
       };
-      if (this.#known.size >= MAX_SETTINGS) this.#known.clear();
       this.#known.set(key, settings);
     }
     return settings;

@@ -67,7 +67,7 @@ export class GtidNext {
     const { source, number } = parsed;
     if (isTaggedSource(source)) checkTagAllowed(session);
     const gtid = `${source}:${number}`;
-    const isKnown = session.server.recentGtids.has(gtid) || hasLogged(session, source, number);
+    const isKnown = session.server.recentGtids.entries.has(gtid) || hasLogged(session, source, number);
     this.#gtid = gtid;
     this.#state = isKnown ? 'known' : 'owned';
     return gtid;

@@ -1,6 +1,6 @@
 /** The state that all sessions of a server share. */
 
-import type { Env, Logger, MemoryBudget } from '../../../base/index.ts';
+import type { Env, Logger, LruCache, MemoryBudget } from '../../../base/index.ts';
 import type { TimeZone } from '../../../engine/index.ts';
 import type { Normalizer } from '../../../parser/index.ts';
 import type { ClusterView, Storage } from '../../../tikv-lite/index.ts';
@@ -99,7 +99,7 @@ export interface ServerContext {
   /** Undefined if this process does not support backups. */
   readonly backups: Backups | undefined;
   /** The GTIDs committed here under GTID_NEXT, which may not be in the binlog yet. */
-  readonly recentGtids: Set<string>;
+  readonly recentGtids: LruCache<string, true>;
   /** Creates a session's decoder for BINLOG statements. */
   readonly openDecoder: (() => EventDecoder) | undefined;
   /** Access to the server files that statements name. Absent if secure_file_priv is NULL. */

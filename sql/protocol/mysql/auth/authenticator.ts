@@ -15,7 +15,7 @@ import {
   privateDecrypt,
 } from 'node:crypto';
 import { promisify } from 'node:util';
-import { reportIfBug } from '../../../../base/index.ts';
+import { LruCache, reportIfBug } from '../../../../base/index.ts';
 import { sqlErrors } from '../../../../engine/index.ts';
 import type { AccountCredentials } from '../../../schema/privilege/account-store.ts';
 import { MAX_CACHED_DIGESTS } from '../limits.ts';
@@ -82,7 +82,7 @@ export function storedPasswords(account: AccountCredentials): readonly Uint8Arra
 
 export class Authenticator {
   /** By account and authentication string. */
-  readonly #digests = new Map<string, Buffer>();
+  readonly #digests = new LruCache<string, Buffer>(MAX_CACHED_DIGESTS);
   readonly #makeKey: () => Promise<string>;
   #privateKey: Promise<KeyObject> | undefined;
 
@@ -145,7 +145,6 @@ export class Authenticator {
     const password = await this.#readPassword(exchange, nonce, await exchange.receive(), REQUEST_PUBLIC_KEY);
     const right = password && passwords.find((stored) => checkPassword(stored, password));
     if (password === undefined || right === undefined) return false;
-    if (this.#digests.size >= MAX_CACHED_DIGESTS) this.#digests.clear();
     this.#digests.set(keyOf(right), doubleDigest(password));
     return true;
   }
