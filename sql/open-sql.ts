@@ -20,6 +20,7 @@ import { Catalog } from './schema/catalog/catalog.ts';
 import { FeatureUpgrade, type FeatureUpgradeOptions } from './schema/catalog/feature-upgrade.ts';
 import { autoIncrementKey, rowIdKey } from './schema/catalog/meta-keys.ts';
 import { SchemaSync } from './schema/catalog/schema-sync.ts';
+import { capabilitiesOf } from './schema/catalog/storage-capabilities.ts';
 import { PlacementSync } from './schema/placement/placement-sync.ts';
 import { StatisticsManager } from './schema/statistics/statistics-manager.ts';
 import { resumeIds } from './schema/table/resume-ids.ts';
@@ -103,7 +104,7 @@ async function openCatalog(
   sync.logger = logger;
   sync.holdsUpgrade = options.holdsUpgrade === true;
   const catalog = await Catalog.open(storage, { clock, timers, sync });
-  const pd = storage.isTikv === true ? undefined : options.cluster;
+  const pd = capabilitiesOf(storage).hasPdExtensions ? options.cluster : undefined;
   const upgrade = new FeatureUpgrade({ env, storage, pd, binlogVersions, logger });
   try {
     await upgrade.start();

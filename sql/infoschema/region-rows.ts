@@ -15,6 +15,7 @@ import {
 } from '../../engine/index.ts';
 import { FLOW_KINDS, type HotRegionAnswer, PdError, type StoreBalance } from '../../pd/index.ts';
 import type { ClusterView, RegionStatus, StoreStatus } from '../../tikv-lite/index.ts';
+import { capabilitiesOf } from '../schema/catalog/storage-capabilities.ts';
 import { sqlErrorOfPd } from '../session/cluster/pd-errors.ts';
 import { shownFigures } from '../session/cluster/region-figures.ts';
 import { regionKeyHex } from '../session/cluster/region-keys.ts';
@@ -153,7 +154,7 @@ function regionRow(status: RegionStatus): VirtualRow {
 
 async function storeStatus(cluster: ClusterView, { server, statement }: VirtualContext): Promise<VirtualRow[]> {
   const stores = await cluster.stores();
-  const regions = cluster.isTikv === true ? [] : await cluster.regions({ start: MIN_KEY });
+  const regions = capabilitiesOf(cluster).reportsStoreTotals ? [] : await cluster.regions({ start: MIN_KEY });
   const { timeZone } = statement.evaluation;
   return stores.map((status) => storeRow(status, regions, timeZone, server.env.clock.nowMs()));
 }

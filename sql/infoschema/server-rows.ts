@@ -4,6 +4,7 @@ import { allCharsets, allCollations } from '../../engine/index.ts';
 import { NONRESERVED_WORDS, RESERVED_WORDS } from '../../parser/index.ts';
 import { bytesAfter, fileNumber, readSlots } from '../schema/catalog/binlog-slots.ts';
 import { runningJobsOf } from '../schema/catalog/job-list.ts';
+import { capabilitiesOf } from '../schema/catalog/storage-capabilities.ts';
 import { locksOf } from '../schema/catalog/xa-records.ts';
 import { type ProcessEntry, processEntry } from '../session/cluster/gateway-group.ts';
 import { ageSecondsOf, xidText } from '../session/state/xa-transactions.ts';
@@ -216,7 +217,7 @@ async function preparedXaTransactions({ server, statement }: VirtualContext): Pr
     TRX_ID: locksOf(record)?.startTs ?? null,
     LOCKED_KEYS: record.locks?.keyCount ?? 0,
     TABLE_NAMES: record.tables.flatMap(({ id }) => names.get(id) ?? []).join(','),
-    BLOCKS_GC: server.storage.isTikv === true && record.locks !== undefined ? 'YES' : 'NO',
+    BLOCKS_GC: !capabilitiesOf(server.storage).collectsPastPrepared && record.locks !== undefined ? 'YES' : 'NO',
   }));
 }
 

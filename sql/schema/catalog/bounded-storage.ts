@@ -65,11 +65,11 @@ export class BoundedStorage implements Storage {
     return this.#storage.coprocessor;
   }
 
-  /** A timestamp within the lease. */
   outageCause(): string | undefined {
     return this.#storage.outageCause?.();
   }
 
+  /** Returns a timestamp within the lease. */
   currentTs(): ValueOrPromise<Ts> {
     const ts = this.#storage.currentTs();
     return isPromise(ts) ? ts.then((late) => this.#covered(late)) : this.#covered(ts);

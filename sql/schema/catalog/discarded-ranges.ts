@@ -18,6 +18,7 @@ import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
 import { discardedRangeKey, discardedRanges } from './meta-keys.ts';
 import { expireRecycled } from './recycle-bin.ts';
 import { SCHEMA_LEASE_MS } from './schema-sync.ts';
+import { capabilitiesOf } from './storage-capabilities.ts';
 import { isLockedByXa } from './xa-records.ts';
 
 /** A gateway learns of a schema change within its lease, so a reader of the old range may begin that much after the commit. */
@@ -45,7 +46,7 @@ export function recordDiscarded(transaction: Transaction, id: number, range: Key
  * them may be under way (see `Storage.destroyRange`). It then returns false, and the caller must discard the ranges.
  */
 export async function destroyAtOnce(storage: Storage, ranges: readonly KeyRange[]): Promise<boolean> {
-  if (storage.isTikv === true) return false;
+  if (!capabilitiesOf(storage).destroysBusyRanges) return false;
   for (const range of ranges) await storage.destroyRange(range);
   return true;
 }

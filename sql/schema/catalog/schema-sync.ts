@@ -61,6 +61,7 @@ import {
   type SchemaRecords,
 } from './schema-records.ts';
 import type { ServerLocks } from './server-locks.ts';
+import { capabilitiesOf } from './storage-capabilities.ts';
 
 /** The lease duration, which is how long an unresponsive gateway can delay schema changes. */
 export const SCHEMA_LEASE_MS = 10_000;
@@ -171,7 +172,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     this.#storage = storage;
     this.#address = address;
     this.#hasClients = hasClients;
-    if (hasClients && storage.isTikv !== true) this.#accountsVersion = '';
+    if (hasClients && capabilitiesOf(storage).leasesAccounts) this.#accountsVersion = '';
     this.gatewayId = Buffer.from(env.random.bytes(8)).toString('hex');
     this.mail = new GatewayRpc(env, storage, this.gatewayId);
     this.#registration = this.#lostRegistration();

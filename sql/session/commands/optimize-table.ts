@@ -3,6 +3,7 @@
 import type { KeyRange } from '../../../base/index.ts';
 import { sqlErrors, tableRanges } from '../../../engine/index.ts';
 import type { PartitionNames, TableName } from '../../../parser/index.ts';
+import { capabilitiesOf } from '../../schema/catalog/storage-capabilities.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import { sqlErrorOfPd } from '../cluster/pd-errors.ts';
 import type { Session } from '../state/session.ts';
@@ -34,7 +35,7 @@ async function compact(session: Session, ranges: readonly KeyRange[]): Promise<r
     session.state.warn({ level: 'Warning', errno, message: `${message}; only the statistics were updated` });
     return [];
   };
-  if (cluster?.isTikv === true) return unsupported('on TiKV');
+  if (cluster !== undefined && !capabilitiesOf(cluster).compactsOnRequest) return unsupported('on TiKV');
   if (cluster?.compact === undefined) return [];
   if (gateways !== undefined && !sharedPlanner.catalog.features.has('manual-compaction'))
     return unsupported('before the upgrade of the cluster is finished');

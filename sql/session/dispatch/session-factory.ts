@@ -10,6 +10,7 @@ import type {
   SessionFactory,
 } from '../../protocol/mysql/session-port.ts';
 import { type TlsVersion, tlsVersionsOf } from '../../protocol/mysql/tls-versions.ts';
+import { capabilitiesOf } from '../../schema/catalog/storage-capabilities.ts';
 import { AccountAccess, fullAccess, INTERNAL_ACCOUNT } from '../../schema/privilege/account-access.ts';
 import type { AccountCredentials } from '../../schema/privilege/account-store.ts';
 import type { RoleSettings } from '../../schema/privilege/roles.ts';
@@ -21,14 +22,6 @@ import { roleSettings } from '../variables/role-settings.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
 import { ClientSession } from './client-session.ts';
 import { LoadedAccounts } from './loaded-accounts.ts';
-
-/** Longer than a failover, and shorter than the 10 seconds after which most drivers give up on a login. */
-const ACCOUNTS_WAIT_MS = 8000;
-/**
- * TiKV elects a leader after 10 to 20 seconds. A login waits for that, as a statement does, although some drivers give up
- * first. The accounts that were loaded last might admit one that has been dropped since.
- */
-const TIKV_ACCOUNTS_WAIT_MS = 30_000;
 
 export class SqlSessionFactory implements SessionFactory {
   readonly loaded: LoadedAccounts;
@@ -71,7 +64,7 @@ export class SqlSessionFactory implements SessionFactory {
   /** Loads the changes of other gateways. Throws SqlError 1030, which names the cause, if the cluster is unavailable. */
   async refreshAccounts(): Promise<void> {
     const { accounts, env, storage } = this.#server;
-    const waitMs = storage.isTikv === true ? TIKV_ACCOUNTS_WAIT_MS : ACCOUNTS_WAIT_MS;
+    const waitMs = capabilitiesOf(storage).accountsWaitMs;
     let cause = `no response within ${waitMs / 1000} seconds`;
     try {
       const refreshed = accounts.refresh().then(() => true);

@@ -23,14 +23,22 @@ import {
   type Ts,
 } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
-import type { PreparedLocks, Reader, Storage, Transaction, TransactionOptions } from '../../../tikv-lite/index.ts';
-import { LOST_NOTICE_MS, notifiedTask } from '../../../tikv-lite/index.ts';
+import {
+  LOST_NOTICE_MS,
+  notifiedTask,
+  type PreparedLocks,
+  type Reader,
+  type Storage,
+  type Transaction,
+  type TransactionOptions,
+} from '../../../tikv-lite/index.ts';
 import { binlogNoteKey, encodeBinlogNote, type XaNote } from '../../schema/catalog/binlog-records.ts';
 import type { HeldTable } from '../../schema/catalog/metadata-locks.ts';
 import { commitMetadata } from '../../schema/catalog/metadata-transaction.ts';
 import { decodeGateway, gatewayKey } from '../../schema/catalog/schema-records.ts';
 import type { SchemaSync } from '../../schema/catalog/schema-sync.ts';
 import type { ServerLocks } from '../../schema/catalog/server-locks.ts';
+import { capabilitiesOf } from '../../schema/catalog/storage-capabilities.ts';
 import {
   isSameXid,
   locksOf,
@@ -394,7 +402,9 @@ export class XaTransactions {
     this.summary = { count: prepared.length, oldestSeconds: oldest === undefined ? 0 : ageSecondsOf(oldest, now) };
     const overdue = prepared.filter((record) => ageSecondsOf(record, now) >= OVERDUE_SECONDS);
     const { logger, storage } = this.#options;
-    const blocked = storage.isTikv === true ? 'writers, DDL and garbage collection' : 'writers and DDL';
+    const blocked = capabilitiesOf(storage).collectsPastPrepared
+      ? 'writers and DDL'
+      : 'writers, DDL and garbage collection';
     for (const record of overdue) {
       if (this.#reported.has(record.id)) continue;
       logger?.warn(
