@@ -53,7 +53,11 @@ function* currentStatements({ server }: VirtualContext): Generator<VirtualRow> {
 function* currentTransactions({ server }: VirtualContext): Generator<VirtualRow> {
   const nowMs = server.env.clock.nowMs();
   for (const { connectionId, transaction } of server.processes.all()) {
-    const { open, isolation, isReadOnly, inTransaction } = transaction;
+    const {
+      open,
+      mode: { isolation, isReadOnly },
+      inTransaction,
+    } = transaction;
     if (open === undefined) continue;
     yield {
       THREAD_ID: connectionId,

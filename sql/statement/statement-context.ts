@@ -27,12 +27,12 @@ export interface IndexedTable {
   entriesOfRecord(key: Key, value: Uint8Array): ReadonlyMap<Key, Uint8Array>;
 }
 
-/** The transaction as one statement sees it; opened lazily, so that a statement without tables costs nothing. */
 /** The estimated row counts of tables. */
 export interface RowCounts {
   add(tableId: number, rows: number): void;
 }
 
+/** The transaction as one statement sees it. It is opened lazily, so that a statement without tables costs nothing. */
 export interface StatementTransaction {
   /** For consistent (non-locking) reads at the session's isolation level, with the transaction's own writes on top. */
   consistentReader(): ValueOrPromise<Reader>;

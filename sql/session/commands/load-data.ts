@@ -318,9 +318,9 @@ class Loader {
     transaction.savepoint(SAVEPOINT);
     try {
       await this.#takeAll(file, this.#insert);
-      transaction.releaseSavepoint(SAVEPOINT);
+      transaction.savepoints.release(SAVEPOINT);
     } catch (error) {
-      if (transaction.hasSavepoint(SAVEPOINT)) await transaction.rollbackToSavepoint(SAVEPOINT);
+      if (transaction.savepoints.has(SAVEPOINT)) await transaction.rollbackToSavepoint(SAVEPOINT);
       throw error;
     }
   }

@@ -45,7 +45,7 @@ function hostOf(session: Session, reader: Reader): CheckHost {
 /** Runs `work` on a snapshot of committed data, which is protected from garbage collection until it finishes. */
 async function atOneTime<T>(session: Session, work: (host: CheckHost) => Promise<T>): Promise<T> {
   const { storage } = session.server;
-  const snapshot = storage.snapshot(session.transaction.past?.ts ?? (await storage.currentTs()));
+  const snapshot = storage.snapshot(session.transaction.mode.past?.ts ?? (await storage.currentTs()));
   const release = snapshot.hold();
   try {
     return await work(hostOf(session, snapshot));

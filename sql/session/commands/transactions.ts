@@ -11,10 +11,11 @@ import {
   type StartTransaction,
 } from '../../../parser/index.ts';
 import { TransactionError } from '../../../tikv-lite/index.ts';
+import { writeBinlogNote } from '../../schema/catalog/binlog-records.ts';
 import type { Answer, Session } from '../state/session.ts';
 import { timestampOf } from '../state/stale-reads.ts';
-import type { IsolationLevel, TransactionCharacteristics } from '../state/transaction-control.ts';
 import { transactionFailure } from '../state/transaction-errors.ts';
+import type { IsolationLevel, TransactionCharacteristics } from '../state/transaction-mode.ts';
 import { readOnlyServerError } from '../variables/read-only.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
 import type { Commands } from './command.ts';
@@ -53,7 +54,7 @@ function startTransaction(
 }
 
 function warnOfIgnoredSnapshot(session: Session): void {
-  if (session.transaction.characteristics().isolation === 'REPEATABLE-READ') return;
+  if (session.transaction.mode.characteristics.isolation === 'REPEATABLE-READ') return;
   session.state.warn({
     level: 'Warning',
     errno: HA_ERR_UNSUPPORTED,
@@ -102,10 +103,10 @@ function endTransaction(session: Session, statement: EndTransaction, answer: Ans
   const completion = session.state.variables.getByName('completion_type');
   const isChained = statement.chain ?? completion === 'CHAIN';
   const release = statement.release ?? completion === 'RELEASE';
-  const previous = isChained ? transaction.characteristics() : undefined;
+  const previous = isChained ? transaction.mode.characteristics : undefined;
   if (statement.kind !== 'commit') warnOfIncompleteRollback(session);
   const done = statement.kind === 'commit' ? commitIfAllowed(session) : transaction.rollback();
-  transaction.forgetNext();
+  transaction.mode.forgetNext();
   const finish = (): void => afterEnd(session, previous, release && !isChained, answer);
   return isPromise(done) ? done.then(finish) : finish();
 }
@@ -130,16 +131,20 @@ function runSavepoint(session: Session, statement: SavepointStatement, answer: A
   const { name } = statement.name;
   if (statement.kind === 'savepoint') {
     const { changeNotes, database } = session.state;
-    if (changeNotes !== undefined && changeNotes.transaction?.isHidden !== true)
-      transaction.noteStatement({
+    const { written } = transaction;
+    // The statement is logged between the row events. It is omitted if no rows precede it.
+    if (written !== undefined && changeNotes !== undefined && changeNotes.transaction?.isHidden !== true) {
+      written.beginStatement();
+      writeBinlogNote(written, written.nextOrder(), {
         kind: 'query',
         text: `SAVEPOINT ${quoteIdentifier(name)}`,
         database: database ?? undefined,
         variables: changeNotes.session?.noted(false)?.settings,
       });
+    }
     transaction.savepoint(name);
   }
-  if (statement.kind === 'release-savepoint') transaction.releaseSavepoint(name);
+  if (statement.kind === 'release-savepoint') transaction.savepoints.release(name);
   if (statement.kind !== 'rollback-to-savepoint') return session.ok(answer);
   return chain(transaction.rollbackToSavepoint(name), () => {
     warnOfIncompleteRollback(session);

@@ -7,7 +7,7 @@
 import { type Datum, fieldTypes, sqlErrors } from '../../../engine/index.ts';
 import type { XaStatement } from '../../../parser/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
-import { EXACT_FORMAT, type XaNote } from '../../schema/catalog/binlog-records.ts';
+import { EXACT_FORMAT, writeBinlogNote, type XaNote } from '../../schema/catalog/binlog-records.ts';
 import { commitMetadata } from '../../schema/catalog/metadata-transaction.ts';
 import { isSameXid, type Xid } from '../../schema/catalog/xa-records.ts';
 import type { Answer, Session } from '../state/session.ts';
@@ -84,7 +84,7 @@ async function prepare(session: Session, xid: Xid, branch: Branch | undefined): 
   if (!isSameXid(branch.xid, xid)) throw sqlErrors.xaerNota();
   await server.branches.checkLimit();
   const isDurable = await server.branches.canBeDurable();
-  await transaction.asCommit(async () => {
+  await transaction.committer.asCommit(async () => {
     // The session may have been closed during a wait.
     if (xa.branch !== branch) throw sqlErrors.queryInterrupted();
     if (xa.isRolledBack) {
@@ -169,10 +169,10 @@ async function finishDurable(session: Session, xid: Xid, isCommit: boolean, own:
   const decision: XaDecision = isCommit
     ? { state: 'committing', note: noteOf(session, xid, { isOnePhase: false }) }
     : { state: 'rolling back', log, limits: limitsForLog(server) };
-  await transaction.asCommit(async () => {
+  await transaction.committer.asCommit(async () => {
     try {
       const { hasWrites = false } = await server.branches.decide(xid, decision, own);
-      if (isCommit ? hasWrites : isLogged) transaction.commits++;
+      if (isCommit ? hasWrites : isLogged) transaction.committer.commits++;
     } finally {
       // After a failure, any session can try again.
       xa.detach();
@@ -184,7 +184,8 @@ async function finishDurable(session: Session, xid: Xid, isCommit: boolean, own:
 /** Commits a transaction that has no locks in the store yet. */
 async function commit(session: Session, xid: Xid, isOnePhase: boolean): Promise<void> {
   const note = noteOf(session, xid, { isOnePhase });
-  if (note !== undefined) session.transaction.noteBranch(note);
+  const { written } = session.transaction;
+  if (note !== undefined && written !== undefined) writeBinlogNote(written, 0, note);
   await session.transaction.commit();
 }
 
@@ -199,7 +200,8 @@ async function rollback(session: Session, xid: Xid, wasPrepared: boolean): Promi
   const branch = transaction.handOver();
   try {
     const log = (told: Transaction) => branch && logRolledBackXa(told, branch, note);
-    if ((await commitMetadata(server.storage, log, limitsForLog(server))).commitTs !== undefined) transaction.commits++;
+    if ((await commitMetadata(server.storage, log, limitsForLog(server))).commitTs !== undefined)
+      transaction.committer.commits++;
   } finally {
     transaction.takeOver(branch);
     await transaction.rollback();

@@ -4,8 +4,7 @@
  */
 
 import { isPromise, type ValueOrPromise } from '../../../base/index.ts';
-import type { Charset } from '../../../engine/index.ts';
-import { type Datum, type FieldType, type SpillableRowBuffer, SqlError } from '../../../engine/index.ts';
+import { type Charset, type Datum, type FieldType, type SpillableRowBuffer, SqlError } from '../../../engine/index.ts';
 import type { ResultCharset } from '../../protocol/mysql/messages/result-charset.ts';
 import type {
   BoundParameter,
@@ -50,7 +49,7 @@ export class ClientSession implements SqlSession {
     let flags = state.autocommit ? Status.AUTOCOMMIT : 0;
     if (transaction.inTransaction) {
       flags |= Status.IN_TRANS;
-      if (transaction.isReadOnly) flags |= Status.IN_TRANS_READONLY;
+      if (transaction.mode.isReadOnly) flags |= Status.IN_TRANS_READONLY;
     }
     if (state.sqlMode.noBackslashEscapes) flags |= Status.NO_BACKSLASH_ESCAPES;
     if (state.answersParameters) flags |= Status.PS_OUT_PARAMS;

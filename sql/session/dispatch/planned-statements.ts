@@ -4,8 +4,7 @@
  * the statement has read anything, the statement is planned again.
  */
 
-import type { Ts } from '../../../base/index.ts';
-import { chain, isPromise, type ValueOrPromise } from '../../../base/index.ts';
+import { chain, isPromise, type Ts, type ValueOrPromise } from '../../../base/index.ts';
 import { type Datum, sqlErrors } from '../../../engine/index.ts';
 import { type LoadData, type MeasuredStatement, parseMeasured, type Statement } from '../../../parser/index.ts';
 import type { LoadBatch } from '../../execution/dml/load-rows.ts';
@@ -268,7 +267,7 @@ export class PlannedStatements {
   /** Returns whether the session's settings or transaction make statements use stale reads. */
   #readsPast(): boolean {
     const { state, transaction } = this.#session;
-    return transaction.past !== undefined || (state.readStalenessSeconds !== 0 && transaction.isAutocommit);
+    return transaction.mode.past !== undefined || (state.readStalenessSeconds !== 0 && transaction.isAutocommit);
   }
 
   /** Like `runStatement`, for a stale read at the time that the statement or the session specifies. */
@@ -303,7 +302,7 @@ export class PlannedStatements {
     if (plan.isWrite) throw sqlErrors.cantExecuteInReadOnlyTransaction();
     // With tidb_read_staleness, information_schema keeps describing the present, as SHOW does.
     const described = statements.described ?? (past.origin === 'tidb_read_staleness' ? undefined : schema);
-    await transaction.readingAt(past, () => statements.describing(described, () => run(plan)));
+    await transaction.mode.readingAt(past, () => statements.describing(described, () => run(plan)));
   }
 
   /** Runs a write that reads some tables as they were at `ts`. Garbage collection keeps that time until it ends. */

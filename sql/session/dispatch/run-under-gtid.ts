@@ -24,7 +24,7 @@ export async function runUnderGtid(
     if (!transaction.inTransaction) gtidNext.end();
     return session.ok(answer);
   }
-  const { commits } = transaction;
+  const { commits } = transaction.committer;
   try {
     await run();
   } catch (error) {
@@ -32,7 +32,7 @@ export async function runUnderGtid(
     throw error;
   }
   // A statement that changed no rows leaves the GTID for the next statement.
-  if (transaction.inTransaction || (logged === 'rows' && transaction.commits === commits)) return;
+  if (transaction.inTransaction || (logged === 'rows' && transaction.committer.commits === commits)) return;
   remember(session);
   gtidNext.end();
 }
@@ -42,7 +42,7 @@ async function endUnderGtid(session: Session, statement: Statement, run: () => V
   const { transaction, gtidNext } = session;
   const isXa = statement.kind === 'xa';
   const ends = isXa ? statement.action !== 'start' && statement.action !== 'end' : transaction.inTransaction;
-  const { commits } = transaction;
+  const { commits } = transaction.committer;
   const wasPrepared = isXa && endsPrepared(session, statement);
   const commitsHere =
     statement.kind === 'commit' ||
@@ -51,7 +51,7 @@ async function endUnderGtid(session: Session, statement: Statement, run: () => V
   try {
     await run();
     // A prepared XA transaction commits under the GTID with which it was prepared, and may log the current GTID itself.
-    const hasCommitted = transaction.commits > commits;
+    const hasCommitted = transaction.committer.commits > commits;
     const isTold = hasCommitted && (!wasPrepared || hasExactLog(session));
     if (isXa && statement.action === 'commit' && !isTold) await commitNothing(session);
     if (ends && commitsHere) remember(session);

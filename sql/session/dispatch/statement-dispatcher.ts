@@ -5,8 +5,15 @@
  * which none of them applies.
  */
 
-import type { Ts } from '../../../base/index.ts';
-import { chain, isPromise, type ValueOrPromise, withFinally, yieldNow, yieldToSockets } from '../../../base/index.ts';
+import {
+  chain,
+  isPromise,
+  type Ts,
+  type ValueOrPromise,
+  withFinally,
+  yieldNow,
+  yieldToSockets,
+} from '../../../base/index.ts';
 import { sqlErrors, type TypedValue } from '../../../engine/index.ts';
 import {
   type LoadData,
@@ -152,7 +159,7 @@ export class StatementDispatcher implements StatementRunner {
         this.authorize(statement);
         return runCommand(session, statement, source, answer);
       };
-      const ts = readsSchema(statement) && !traits.keepsDiagnostics ? session.transaction.past?.ts : undefined;
+      const ts = readsSchema(statement) && !traits.keepsDiagnostics ? session.transaction.mode.past?.ts : undefined;
       return ts === undefined ? run() : this.#withSchemaAt(ts, run);
     });
   }
@@ -194,14 +201,14 @@ export class StatementDispatcher implements StatementRunner {
     const { access, locks, server, state, transaction, xa } = this.#session;
     if (!locks.isEmpty) locks.check(statement, traits);
     xa.check(statement, traits);
-    if (transaction.past !== undefined) checkAllowedInPast(this.#session, statement, traits);
+    if (transaction.mode.past !== undefined) checkAllowedInPast(this.#session, statement, traits);
     const error = traits.refusedOnReadOnlyServer ? readOnlyServerError(server.globals, access) : undefined;
     if (error !== undefined) throw error;
     if (!traits.refusedInReadOnlyTransaction) return traits.commitsImplicitly ? transaction.commit() : undefined;
     const refuseIf = (isReadOnly: boolean): void => {
       if (isReadOnly) throw sqlErrors.cantExecuteInReadOnlyTransaction();
     };
-    if (!traits.commitsImplicitly) return refuseIf(transaction.isReadOnly);
+    if (!traits.commitsImplicitly) return refuseIf(transaction.mode.isReadOnly);
     // The commit ends a READ ONLY transaction, so only the session's default can still refuse the statement.
     return chain(transaction.commit(), () => refuseIf(state.variables.getByName('transaction_read_only') === 1));
   }

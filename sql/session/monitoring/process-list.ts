@@ -12,8 +12,7 @@ export interface OpenTransaction {
   readonly open: Pick<Transaction, 'startTs' | 'activity'> | undefined;
   /** The snapshot timestamp, or undefined while the transaction has no read view. */
   readonly viewTs: Ts | undefined;
-  readonly isolation: string;
-  readonly isReadOnly: boolean;
+  readonly mode: { readonly isolation: string; readonly isReadOnly: boolean };
   /** True if the transaction lasts until COMMIT or ROLLBACK, and false for autocommit. */
   readonly inTransaction: boolean;
 }

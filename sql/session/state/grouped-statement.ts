@@ -24,7 +24,7 @@ export interface GroupedSession {
   readonly process: { readonly groupName: string; kill(target: 'query'): void };
   readonly state: SessionState;
   readonly env: TaskEnv;
-  readonly transaction: { readonly inTransaction: boolean; readonly writtenBytes: number };
+  readonly transaction: { readonly inTransaction: boolean; readonly committer: { readonly writtenBytes: number } };
   readonly access: { holdsGlobally(...anyOf: readonly string[]): boolean };
   checkKilled(): void;
 }
@@ -46,7 +46,7 @@ export class GroupedStatement implements LimitedProcess {
     this.#session = session;
     this.#resources = resources;
     this.#text = text;
-    this.#writtenBefore = session.transaction.writtenBytes;
+    this.#writtenBefore = session.transaction.committer.writtenBytes;
     const hint = HINT.exec(text.toString('latin1', 0, HINTED_BYTES))?.[1];
     const isHinted = hint !== undefined && resources.groups.find(hint) !== undefined && mayChooseGroup(session.access);
     this.groupName = isHinted ? hint : session.process.groupName;
@@ -89,7 +89,7 @@ export class GroupedStatement implements LimitedProcess {
 
   end({ bytesExamined }: { readonly bytesExamined: number }): void {
     this.#session.env.timers.scheduler.charge(this.share);
-    const writtenBytes = this.#session.transaction.writtenBytes - this.#writtenBefore;
+    const writtenBytes = this.#session.transaction.committer.writtenBytes - this.#writtenBefore;
     this.share.take(unitsOfRead(bytesExamined) + unitsOfCommit(writtenBytes));
     this.#resources.end(this);
   }

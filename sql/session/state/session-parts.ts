@@ -13,7 +13,8 @@ import { type ComputedVariable, SessionVariables } from '../variables/variable-s
 import { HeldLocks } from './held-locks.ts';
 import type { Session } from './session.ts';
 import { SessionState } from './session-state.ts';
-import { type IsolationLevel, TransactionControl } from './transaction-control.ts';
+import { TransactionControl } from './transaction-control.ts';
+import type { IsolationLevel } from './transaction-mode.ts';
 
 export function openState(session: Session): SessionState {
   const { server, identity, login } = session;

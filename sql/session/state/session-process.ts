@@ -11,8 +11,7 @@ import { Capability } from '../../protocol/mysql/wire/constants.ts';
 import { splitAccountName } from '../../schema/privilege/account-store.ts';
 import type { AccountActivity } from '../monitoring/account-activity.ts';
 import { MAX_SUMMARY_SAMPLE_CHARACTERS } from '../monitoring/limits.ts';
-import type { OpenTransaction, Process, ProcessCommand } from '../monitoring/process-list.ts';
-import { OWN_CONNECTION } from '../monitoring/process-list.ts';
+import { type OpenTransaction, OWN_CONNECTION, type Process, type ProcessCommand } from '../monitoring/process-list.ts';
 import type { StatementSummary } from '../monitoring/statement-summaries.ts';
 import { tracedStatement } from '../monitoring/traced-statement.ts';
 import type { LogReader } from '../replication/binlog-reader.ts';
@@ -104,7 +103,7 @@ export class SessionProcess implements Process {
     if (this.turn?.isWaiting === true) return 'Waiting for its resource group';
     if (locks.stage !== undefined) return locks.stage;
     if (this.reader !== undefined && server.binlog !== undefined) return this.reader.stage(server.binlog);
-    return transaction.isCommitting ? 'waiting for handler commit' : (planRunner.stage ?? 'executing');
+    return transaction.committer.isCommitting ? 'waiting for handler commit' : (planRunner.stage ?? 'executing');
   }
 
   info(): string | null {
@@ -181,7 +180,7 @@ export class SessionProcess implements Process {
   /** Throws 1317 if the statement or its connection was killed. */
   checkKilled(): void {
     // A commit that the client has requested completes, even if the client does not wait for the result.
-    if (this.#killed === undefined || (this.#hasLeft && this.#session.transaction.isCommitting)) return;
+    if (this.#killed === undefined || (this.#hasLeft && this.#session.transaction.committer.isCommitting)) return;
     throw this.turn?.isRunaway ? sqlErrors.runawayInterrupted() : sqlErrors.queryInterrupted();
   }
 

@@ -43,7 +43,7 @@ import type { SessionVariables } from '../variables/variable-store.ts';
 import { changeNotesOf } from './binlog-metadata.ts';
 import { type ClientCharsets, clientCharsets } from './client-text.ts';
 import { MAX_USER_VARIABLES } from './limits.ts';
-import type { HistoricalRead } from './transaction-control.ts';
+import type { HistoricalRead } from './transaction-mode.ts';
 import { LongVariables } from './user-variable-memory.ts';
 
 /** The server-wide objects that a session's state uses. */

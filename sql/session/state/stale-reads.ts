@@ -1,6 +1,6 @@
 /**
  * Stale reads, with TiDB's syntax: SELECT … AS OF TIMESTAMP, START and SET TRANSACTION READ ONLY AS OF TIMESTAMP,
- * `tidb_snapshot` and `tidb_read_staleness`. Each makes the transaction historical: see `TransactionControl.past`.
+ * `tidb_snapshot` and `tidb_read_staleness`. Each makes the transaction historical: see `TransactionMode.past`.
  * A write that has AS OF clauses reads only the tables with such a clause at that timestamp.
  */
 
@@ -19,7 +19,7 @@ import { oldestRecoverable } from '../../schema/catalog/recycle-bin.ts';
 import type { StatementTraits } from '../../statement/traits.ts';
 import { placeholdersOf } from './binlog-metadata.ts';
 import type { Session } from './session.ts';
-import type { HistoricalRead } from './transaction-control.ts';
+import type { HistoricalRead } from './transaction-mode.ts';
 
 const BOUNDED = /^tidb_bounded_staleness$/i;
 const OFFSET = /:\d\d(\.\d*)?[+-]\d\d:\d\d/;
@@ -79,7 +79,7 @@ export function checkAllowedInPast(
   if (state.snapshot !== undefined) throw sqlErrors.writeWithSnapshotSet();
   if (!traits.commitsImplicitly) throw sqlErrors.cantExecuteInReadOnlyTransaction();
   // The implicit commit ends the historical transaction, even one that has not read anything yet.
-  transaction.forgetNext();
+  transaction.mode.forgetNext();
 }
 
 /**
@@ -93,7 +93,7 @@ export async function historicalReadOf(
   parameters: readonly BoundParameter[],
 ): Promise<HistoricalRead | undefined> {
   const { transaction, state, locks } = session;
-  const { past } = transaction;
+  const { past } = transaction.mode;
   if (!isQuery(statement)) return past;
   const times = timesIn(statement);
   if (times.length > 0) {

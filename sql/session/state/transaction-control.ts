@@ -17,10 +17,8 @@ import {
   type Key,
   NO_TS,
   type Timers,
-  type Tracer,
   type Ts,
   type ValueOrPromise,
-  withFinally,
   yieldNow,
 } from '../../../base/index.ts';
 import { type SqlError, sqlErrors } from '../../../engine/index.ts';
@@ -33,13 +31,11 @@ import type {
   Storage,
   Transaction,
 } from '../../../tikv-lite/index.ts';
-import { type TextNote, writeBinlogNote, type XaNote } from '../../schema/catalog/binlog-records.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
-import type { ServerLocks } from '../../schema/catalog/server-locks.ts';
 import { LockingReader } from '../../schema/table/locking-reader.ts';
 import { RepairedView } from '../../schema/table/repaired-view.ts';
 import { StatementLocks } from '../../schema/table/statement-locks.ts';
-import { changesCluster, type RoutedStorage } from '../../schema/temporary/routed-storage.ts';
+import type { RoutedStorage } from '../../schema/temporary/routed-storage.ts';
 import {
   type ExecutablePlan,
   type IndexedTable,
@@ -47,45 +43,28 @@ import {
   SchemaMoved,
   type StatementTransaction,
 } from '../../statement/statement-context.ts';
-import type { HeldLocks } from './held-locks.ts';
-import { MAX_SAVEPOINTS } from './limits.ts';
-import { RowCountChanges, type RowCountMark } from './row-count-changes.ts';
+import { RowCountChanges } from './row-count-changes.ts';
+import { Savepoints } from './savepoints.ts';
 import type { OlderTransaction } from './statement-planner.ts';
 import { StatementScope } from './statement-scope.ts';
-
-export type IsolationLevel = 'READ-UNCOMMITTED' | 'READ-COMMITTED' | 'REPEATABLE-READ' | 'SERIALIZABLE';
-
-export interface TransactionCharacteristics {
-  readonly isolation: IsolationLevel;
-  readonly readOnly: boolean;
-  /** Set by AS OF in START TRANSACTION or SET TRANSACTION. */
-  readonly past?: HistoricalRead | undefined;
-}
-
-/** The time at which a historical transaction reads both rows and schema. Such a transaction cannot write. */
-export interface HistoricalRead {
-  /** What chose the time. The last two last for one statement, including the functions that it calls. */
-  readonly origin: 'transaction' | 'tidb_snapshot' | 'clause' | 'tidb_read_staleness';
-  readonly ts: Ts;
-}
+import { type CommitSettings, TransactionCommitter } from './transaction-committer.ts';
+import {
+  type HistoricalRead,
+  type ModeSettings,
+  type TransactionCharacteristics,
+  TransactionMode,
+} from './transaction-mode.ts';
+import { TransactionView } from './transaction-view.ts';
 
 /** The settings and services that the transaction gets from its session. */
-export interface TransactionSettings {
-  readonly tracer?: Tracer | undefined;
+export interface TransactionSettings extends ModeSettings, CommitSettings {
   readonly timers: Timers;
   autocommit(): boolean;
-  /** transaction_isolation and transaction_read_only. */
-  defaults(): TransactionCharacteristics;
-  /** tidb_snapshot, which cannot change during a transaction. */
-  snapshot(): HistoricalRead | undefined;
   /** Returns the error for writes if the server is read-only and the account is not exempt. */
   serverError(): SqlError | undefined;
   lockWaitTimeoutMs(): number;
   /** Returns the features that every process of the cluster supports. */
   features(): ActiveFeatures;
-  /** The server-wide locks of FLUSH TABLES WITH READ LOCK, and the session's own explicit locks. */
-  readonly serverLocks: ServerLocks;
-  readonly heldLocks: Pick<HeldLocks, 'keepsOthersFromWriting' | 'patience'>;
   /** The limit on the keys and values that a transaction writes. */
   readonly maxBytes: number;
   /** Where large transactions spill their writes. */
@@ -102,59 +81,33 @@ export interface TransactionSettings {
   reads(): ReadOptions | undefined;
   /** Called when `joined` replaces `transaction`. */
   joined(transaction: Transaction, joined: Transaction): void;
-  /** Called when a transaction has ended, whether or not it committed. */
-  ended(transaction: Transaction): void;
 }
 
 type StartedPlan = Pick<ExecutablePlan, 'readTables' | 'writesOwnOnly' | 'locksReads' | 'columnarTables'>;
 
-interface Savepoint {
-  readonly name: string;
-  /** Undefined if the storage transaction had not begun yet, which means rolling back to its start. */
-  readonly checkpoint: Checkpoint | undefined;
-  readonly rowCounts: RowCountMark | undefined;
-  /** The transaction had not used a table yet. */
-  readonly isAtStart: boolean;
-}
-
 export class TransactionControl implements StatementTransaction {
-  /** The number of commits with changes so far. */
-  commits = 0;
-  /** The bytes written by all commits. */
-  writtenBytes = 0;
+  readonly mode: TransactionMode;
+  readonly savepoints = new Savepoints();
+  readonly committer: TransactionCommitter;
+  readonly #view = new TransactionView();
   #storage: Storage;
   readonly #settings: TransactionSettings;
   readonly #checkInterrupted: () => void;
   #explicit = false;
-  #characteristics: TransactionCharacteristics | undefined;
-  #next: Partial<TransactionCharacteristics> | undefined;
   #transaction: Transaction | undefined;
-  /** The transaction whose commit is in progress. It is no longer the open one. */
-  #committing: Transaction | undefined;
   #beginCheckpoint: Checkpoint | undefined;
-  #savepoints: Savepoint[] = [];
   #rowCounts: RowCountChanges | undefined;
   #temporaryChanges: Set<'created' | 'dropped'> | undefined;
-  /** The equivalent of InnoDB's read view, which all consistent reads of the transaction use. */
-  #view: Reader | undefined;
-  /** Replaces the view once the transaction has written indexed rows after opening it. */
-  #repairedView: RepairedView | undefined;
-  /** The view's timestamp, if it is not the transaction's start timestamp. */
-  #viewTs: Ts | undefined;
-  /** The schema at the view's timestamp, or at the transaction's start if there is no view yet. */
-  #pinned: CatalogSnapshot | undefined;
-  /** Ids of the tables that were read in the view. */
-  #readTables: Set<number> | undefined;
   /** Reads happened without a storage transaction (READ COMMITTED): the transaction counts as started. */
   #touched = false;
   /** The state of the current statement. */
   #statement = new StatementScope();
-  /** The time that the running statement has chosen for itself. */
-  #statementPast: HistoricalRead | undefined;
 
   constructor(storage: Storage, settings: TransactionSettings) {
     this.#storage = storage;
     this.#settings = settings;
+    this.mode = new TransactionMode(settings);
+    this.committer = new TransactionCommitter(settings);
     this.#checkInterrupted = () => settings.checkInterrupted();
   }
 
@@ -166,7 +119,8 @@ export class TransactionControl implements StatementTransaction {
     const transaction = this.#transaction;
     if (transaction === undefined) return;
     const joined = storage.join(transaction);
-    if (this.#view !== undefined) this.#view = this.#view === transaction ? joined : storage.joinReader(this.#view);
+    if (this.#view.reader !== undefined)
+      this.#view.reader = this.#view.reader === transaction ? joined : storage.joinReader(this.#view.reader);
     this.#statement.reader = undefined;
     this.#transaction = joined;
     this.#settings.joined(transaction, joined);
@@ -200,35 +154,23 @@ export class TransactionControl implements StatementTransaction {
     return this.#statement.attempt;
   }
 
-  /** The time at which the open or next transaction reads, or undefined for the present. Every read follows it. */
-  get past(): HistoricalRead | undefined {
-    return this.#statementPast ?? (this.#characteristics ?? this.#next)?.past ?? this.#settings.snapshot();
-  }
-
   /** The open transaction, if its view predates the latest schema. Its consistent reads then need their own plans. */
   get behindSchema(): OlderTransaction | undefined {
-    const pinned = this.#pinned;
-    if (pinned === undefined || pinned.version === this.#settings.schema().version) return undefined;
-    const owner = this.#transaction;
-    if (owner === undefined || this.#view === undefined) return undefined;
-    return { pinned, owner, hasRead: (tableId) => this.#readTables?.has(tableId) === true };
+    return this.#transaction && this.#view.olderThan(this.#settings.schema(), this.#transaction);
   }
 
   /** The open storage transaction, or undefined until a statement needs one. */
   get open(): Pick<Transaction, 'startTs' | 'activity'> | undefined {
-    return this.#transaction ?? this.#committing;
+    return this.#transaction ?? this.committer.committing;
+  }
+
+  /** The open storage transaction if it has written something, so that binlog metadata can be added to it. */
+  get written(): Transaction | undefined {
+    return (this.#transaction?.activity?.writeCount ?? 0) > 0 ? this.#transaction : undefined;
   }
 
   get viewTs(): Ts | undefined {
-    return this.#view === undefined ? this.past?.ts : (this.#viewTs ?? this.#transaction?.startTs);
-  }
-
-  get isCommitting(): boolean {
-    return this.#committing !== undefined;
-  }
-
-  get isolation(): IsolationLevel {
-    return this.#current().isolation;
+    return this.#view.reader === undefined ? this.mode.past?.ts : (this.#view.ts ?? this.#transaction?.startTs);
   }
 
   /** SERVER_STATUS_IN_TRANS. */
@@ -241,32 +183,16 @@ export class TransactionControl implements StatementTransaction {
     return this.#explicit;
   }
 
-  get isReadOnly(): boolean {
-    return this.#current().readOnly || this.past !== undefined;
-  }
-
   get lockWaitTimeoutMs(): number {
     return this.#settings.lockWaitTimeoutMs();
   }
 
   get locksGaps(): boolean {
-    return !this.#readsCommitted();
+    return !this.mode.readsCommitted;
   }
 
   get isDirty(): boolean {
     return this.#transaction?.isDirty ?? false;
-  }
-
-  #current(): TransactionCharacteristics {
-    if (this.#characteristics !== undefined) return this.#characteristics;
-    const defaults = this.#settings.defaults();
-    this.#characteristics = this.#next === undefined ? defaults : { ...defaults, ...this.#next };
-    return this.#characteristics;
-  }
-
-  #readsCommitted(): boolean {
-    const { isolation } = this.#current();
-    return isolation === 'READ-COMMITTED' || isolation === 'READ-UNCOMMITTED';
   }
 
   // ---- statements -----------------------------------------------------------------------------------------------------
@@ -293,28 +219,23 @@ export class TransactionControl implements StatementTransaction {
     this.#statement.forUpdateTs = undefined;
     this.#statement.attempt = 1;
     this.#statement.hasWaited = false;
-    this.#statement.ts = this.past?.ts;
+    this.#statement.ts = this.mode.past?.ts;
     this.#statement.checkpoint = this.#transaction?.checkpoint(
-      this.#statement.outer === undefined && this.#savepoints.length === 0,
+      this.#statement.outer === undefined && this.savepoints.isEmpty,
     );
-    if (this.isAutocommit) this.#characteristics = undefined;
-    else if (readTables !== undefined) this.#noteReads(readTables);
+    if (this.isAutocommit) this.mode.replace(undefined);
+    else if (readTables !== undefined) this.#view.noteReads(readTables);
     this.#statement.locksReads = this.#statement.ts === undefined && this.#locksReadsOf(plan, isExpression);
   }
 
   /** InnoDB's rules. A query in a trigger or function locks only if the statement that has invoked it does. */
   #locksReadsOf({ locksReads, columnarTables }: StartedPlan, isExpression: boolean): boolean {
-    if (locksReads !== undefined) return locksReads === 'always' || !this.#readsCommitted();
+    if (locksReads !== undefined) return locksReads === 'always' || !this.mode.readsCommitted;
     const { outer } = this.#statement;
-    if (outer !== undefined) return outer.locksReads && (isExpression || this.isolation === 'SERIALIZABLE');
+    if (outer !== undefined) return outer.locksReads && (isExpression || this.mode.isolation === 'SERIALIZABLE');
     // Locks that end with the statement are not worth giving up a columnar replica for.
     if (this.isAutocommit) return isExpression && (columnarTables?.length ?? 0) === 0;
-    return isExpression || this.isolation === 'SERIALIZABLE';
-  }
-
-  #noteReads(tables: readonly number[]): void {
-    this.#readTables ??= new Set();
-    for (const table of tables) this.#readTables.add(table);
+    return isExpression || this.mode.isolation === 'SERIALIZABLE';
   }
 
   /** Returns `value` after a wait. Throws SchemaMoved if the schema has changed since the statement was planned. */
@@ -325,15 +246,6 @@ export class TransactionControl implements StatementTransaction {
 
   acceptSchema(): void {
     this.#statement.schemaVersion = this.#settings.schema().version;
-  }
-
-  /** Runs one statement as a historical transaction. */
-  readingAt(past: HistoricalRead, run: () => ValueOrPromise<void>): ValueOrPromise<void> {
-    const outer = this.#statementPast;
-    this.#statementPast = past;
-    return withFinally(run, () => {
-      this.#statementPast = outer;
-    });
   }
 
   consistentReader(): ValueOrPromise<Reader> {
@@ -349,8 +261,8 @@ export class TransactionControl implements StatementTransaction {
     if (this.#statement.locksReads) return (this.#statement.reader = this.#lockingReader());
     if (this.isAutocommit) {
       if (this.#transaction !== undefined) return this.#transaction;
-    } else if (!this.#readsCommitted()) {
-      return this.#repairedView ?? this.#view ?? chain(this.#openView(), (view) => this.#planned(view));
+    } else if (!this.mode.readsCommitted) {
+      return this.#view.repaired ?? this.#view.reader ?? chain(this.#openView(), (view) => this.#planned(view));
     }
     this.#touched = true;
     const statement = this.#statement.readersLeft;
@@ -378,21 +290,21 @@ export class TransactionControl implements StatementTransaction {
     const { viewTs } = this;
     // A view that is opened later sees the same row versions that were locked, so it needs no repair.
     if (viewTs === undefined) return;
-    this.#repairedView ??= new RepairedView({
+    this.#view.repaired ??= new RepairedView({
       transaction: () => defined(this.#transaction, 'a transaction has written'),
-      view: () => defined(this.#view, 'the read view is open'),
+      view: () => defined(this.#view.reader, 'the read view is open'),
       snapshot: this.#snapshot(viewTs, this.#settings.reads()),
       yieldPoint: async () => {
         await yieldNow(this.#settings.timers);
         this.#checkInterrupted();
       },
     });
-    this.#repairedView.noteWrite(table, recordKey);
+    this.#view.repaired.noteWrite(table, recordKey);
   }
 
   #rollBackTo(checkpoint: Checkpoint): void {
     this.#transaction?.rollbackTo(checkpoint);
-    this.#repairedView?.rolledBackTo(checkpoint);
+    this.#view.repaired?.rolledBackTo(checkpoint);
   }
 
   noteWait(): void {
@@ -406,7 +318,7 @@ export class TransactionControl implements StatementTransaction {
     const { ts, readTs } = this.#statement;
     if (ts !== undefined) return ts;
     if (this.isAutocommit && transaction !== undefined) return transaction.startTs;
-    return this.#readsCommitted() || this.isAutocommit ? readTs : this.viewTs;
+    return this.mode.readsCommitted || this.isAutocommit ? readTs : this.viewTs;
   }
 
   #openView(): ValueOrPromise<Reader> {
@@ -414,20 +326,20 @@ export class TransactionControl implements StatementTransaction {
     const { outerReadTs } = this.#statement;
     if (outerReadTs !== undefined) {
       return chain(transaction ?? this.#begin(), (begun) => {
-        this.#viewTs = outerReadTs;
-        this.#view ??= begun.currentReader(outerReadTs);
-        return this.#view;
+        this.#view.ts = outerReadTs;
+        this.#view.reader ??= begun.currentReader(outerReadTs);
+        return this.#view.reader;
       });
     }
-    if (transaction === undefined) return chain(this.#begin(), (begun) => (this.#view ??= begun));
+    if (transaction === undefined) return chain(this.#begin(), (begun) => (this.#view.reader ??= begun));
     return chain(this.freshTs(), (ts) => {
-      if (this.#view !== undefined) return this.#view;
+      if (this.#view.reader !== undefined) return this.#view.reader;
       const schema = this.#settings.schema();
       if (ts < schema.since) return this.#openView();
-      this.#pinned = schema;
-      this.#viewTs = ts;
-      this.#view = transaction.currentReader(ts);
-      return this.#view;
+      this.#view.pinned = schema;
+      this.#view.ts = ts;
+      this.#view.reader = transaction.currentReader(ts);
+      return this.#view.reader;
     });
   }
 
@@ -459,7 +371,7 @@ export class TransactionControl implements StatementTransaction {
     if (this.#settings.heldLocks.keepsOthersFromWriting) throw sqlErrors.cantUpdateWithReadLock();
     const error = this.#settings.serverError();
     if (error !== undefined) throw error;
-    if (this.isReadOnly) throw sqlErrors.cantExecuteInReadOnlyTransaction();
+    if (this.mode.isReadOnly) throw sqlErrors.cantExecuteInReadOnlyTransaction();
   }
 
   writable(): ValueOrPromise<Transaction> {
@@ -502,7 +414,7 @@ export class TransactionControl implements StatementTransaction {
         checkInterrupted: this.#checkInterrupted,
       });
       this.#transaction = transaction;
-      this.#pinned = schema;
+      this.#view.pinned = schema;
       this.#beginCheckpoint = transaction.checkpoint();
       return transaction;
     });
@@ -520,7 +432,7 @@ export class TransactionControl implements StatementTransaction {
   }
 
   #commitStatement(): ValueOrPromise<void> {
-    this.#next = undefined;
+    this.mode.forgetNext();
     if (this.#transaction === undefined) return this.#forget();
     // Locks of a statement without writes protect nothing after it, so whether they were lost does not matter.
     if (this.#transaction.sizeBytes === 0) this.#transaction.ranges?.forgetSince(NO_TS);
@@ -560,109 +472,37 @@ export class TransactionControl implements StatementTransaction {
     readonly past?: HistoricalRead | undefined;
   }): ValueOrPromise<void> {
     this.#explicit = true;
-    const { readOnly, past } = options;
-    this.#characteristics = {
-      ...this.#settings.defaults(),
-      ...this.#next,
-      ...(readOnly === undefined ? {} : { readOnly }),
-      ...(past === undefined ? {} : { past }),
-    };
-    this.#next = undefined;
-    if (options.snapshot && this.past === undefined && this.#characteristics.isolation === 'REPEATABLE-READ')
+    this.mode.start(options.readOnly, options.past);
+    if (options.snapshot && this.mode.past === undefined && this.mode.isolation === 'REPEATABLE-READ')
       return chain(this.#openView(), () => this.#pinExactly());
   }
 
   /** Pins the exact schema at the view's timestamp, including recent changes by other servers. */
   #pinExactly(): Promise<void> | undefined {
-    const view = this.#view;
+    const view = this.#view.reader;
     return this.#settings.followSchema(defined(this.viewTs, 'the read view is open'))?.then((schema) => {
-      if (this.#view === view) this.#pinned = schema;
+      if (this.#view.reader === view) this.#view.pinned = schema;
     });
   }
 
   /** SET TRANSACTION without a scope, which applies to the next transaction. Throws error 1568 inside a transaction. */
   setNext(next: Partial<TransactionCharacteristics>): void {
     if (this.inTransaction) throw sqlErrors.cantChangeTxCharacteristics();
-    this.#next = { ...this.#next, ...next };
-    this.#characteristics = undefined;
+    this.mode.setNext(next);
   }
 
   /** Throws TransactionError; the transaction is over in any case. */
   commit(): ValueOrPromise<void> {
     const transaction = this.#transaction;
     this.#forget();
-    if (transaction === undefined) return undefined;
-    return this.#end(transaction, () => (transaction.isDirty ? this.#commit(transaction) : transaction.commit()));
-  }
-
-  #commit(transaction: Transaction): ValueOrPromise<unknown> {
-    const { tracer } = this.#settings;
-    return tracer === undefined
-      ? this.#commitNow(transaction)
-      : tracer.span('commit', {}, () => this.#commitNow(transaction));
-  }
-
-  #commitNow(transaction: Transaction): ValueOrPromise<unknown> {
-    const { serverLocks } = this.#settings;
-    this.commits++;
-    this.writtenBytes += transaction.sizeBytes;
-    if (!changesCluster(transaction)) return transaction.commit();
-    if (!serverLocks.enterCommit()) return this.#commitWhenOpen(transaction);
-    let committed: ValueOrPromise<unknown>;
-    try {
-      committed = transaction.commit();
-    } catch (error) {
-      serverLocks.leaveCommit();
-      throw error;
-    }
-    if (!isPromise(committed)) {
-      serverLocks.leaveCommit();
-      return committed;
-    }
-    this.#committing = transaction;
-    return committed.finally(() => {
-      serverLocks.leaveCommit();
-      this.#committing = undefined;
-    });
-  }
-
-  /**
-   * Waits for the global read lock to be released, and then commits. If the wait fails, the transaction is rolled back.
-   */
-  async #commitWhenOpen(transaction: Transaction): Promise<void> {
-    const { serverLocks, heldLocks } = this.#settings;
-    this.#committing = transaction;
-    try {
-      await serverLocks.untilOpen(heldLocks.patience, 'Waiting for commit lock');
-    } catch (error) {
-      await transaction.rollback();
-      throw error;
-    } finally {
-      this.#committing = undefined;
-    }
-    await this.#commit(transaction);
+    return transaction && this.committer.commit(transaction);
   }
 
   rollback(): ValueOrPromise<void> {
     const transaction = this.#transaction;
     this.#rowCounts?.undo();
     this.#forget();
-    return transaction === undefined ? undefined : this.#end(transaction, () => transaction.rollback());
-  }
-
-  /** Runs the commit or rollback, and then reports the end of the transaction, whatever the outcome. */
-  #end(transaction: Transaction, last: () => ValueOrPromise<unknown>): ValueOrPromise<void> {
-    const ended = (): void => this.#settings.ended(transaction);
-    let outcome: ValueOrPromise<unknown>;
-    try {
-      outcome = last();
-    } catch (error) {
-      ended();
-      throw error;
-    }
-    if (isPromise(outcome)) return outcome.then(ended, rethrowAfter(ended));
-    ended();
-    return undefined;
+    return transaction && this.committer.rollback(transaction);
   }
 
   noteRowCount(statistics: RowCounts, tableId: number, rows: number): void {
@@ -685,38 +525,25 @@ export class TransactionControl implements StatementTransaction {
     ];
   }
 
-  /** Discards the settings of SET TRANSACTION. COMMIT and ROLLBACK do this even if no transaction was started. */
-  forgetNext(): void {
-    this.#next = undefined;
-  }
-
   /** Begins the next transaction like the one that just ended (AND CHAIN). */
   startLike(previous: TransactionCharacteristics): void {
     this.#explicit = true;
-    this.#characteristics = previous;
-  }
-
-  characteristics(): TransactionCharacteristics {
-    return this.#current();
+    this.mode.replace(previous);
   }
 
   #forget(): void {
     this.#transaction = undefined;
-    this.#view = undefined;
-    this.#repairedView = undefined;
-    this.#viewTs = undefined;
-    this.#pinned = undefined;
-    this.#readTables = undefined;
+    this.#view.close();
     this.#beginCheckpoint = undefined;
     this.#statement.checkpoint = undefined;
     this.#statement.leaveReader();
     this.#statement.forUpdateTs = undefined;
-    this.#characteristics = undefined;
+    this.mode.replace(undefined);
     this.#explicit = false;
     this.#touched = false;
     this.#temporaryChanges = undefined;
     this.#rowCounts = undefined;
-    if (this.#savepoints.length > 0) this.#savepoints = [];
+    this.savepoints.clear();
   }
 
   // ---- savepoints -----------------------------------------------------------------------------------------------------
@@ -724,20 +551,9 @@ export class TransactionControl implements StatementTransaction {
   /** Outside a transaction a savepoint would end with its own statement, so none is kept. */
   savepoint(name: string): void {
     if (this.isAutocommit) return;
-    const at = this.#findSavepoint(name);
-    if (at >= 0) this.#savepoints.splice(at, 1);
-    if (this.#savepoints.length >= MAX_SAVEPOINTS) throw sqlErrors.outOfResources();
     const isAtStart = this.#transaction === undefined && !this.#touched && this.#statement.outer === undefined;
     const [checkpoint, rowCounts] = [this.#transaction?.checkpoint(), this.#rowCounts?.mark()];
-    this.#savepoints.push({ name: name.toLowerCase(), checkpoint, rowCounts, isAtStart });
-  }
-
-  /** Logs a statement as text between the row events. It is omitted if no rows precede it. */
-  noteStatement(note: TextNote): void {
-    const transaction = this.#transaction;
-    if (transaction === undefined || (transaction.activity?.writeCount ?? 0) === 0) return;
-    transaction.beginStatement();
-    writeBinlogNote(transaction, transaction.nextOrder(), note);
+    this.savepoints.add({ name, checkpoint, rowCounts, isAtStart });
   }
 
   /** Detaches the open transaction from the session, for XA PREPARE. */
@@ -747,82 +563,29 @@ export class TransactionControl implements StatementTransaction {
     return transaction;
   }
 
-  /** Runs a step of an XA transaction that the global read lock blocks like a commit. Throws errors 1205 and 1223. */
-  async asCommit<T>(step: () => Promise<T>): Promise<T> {
-    const { serverLocks, heldLocks } = this.#settings;
-    if (heldLocks.keepsOthersFromWriting) throw sqlErrors.cantUpdateWithReadLock();
-    while (!serverLocks.enterCommit()) await serverLocks.untilOpen(heldLocks.patience, 'Waiting for commit lock');
-    try {
-      return await step();
-    } finally {
-      serverLocks.leaveCommit();
-    }
-  }
-
   /** Attaches a detached transaction in order to commit or roll it back. No other may be open. */
   takeOver(transaction: Transaction | undefined): void {
     this.#explicit = true;
     this.#transaction = transaction;
   }
 
-  /** Adds the XA metadata record for the binlog, just before the commit. */
-  noteBranch(note: XaNote): void {
-    const transaction = this.#transaction;
-    if ((transaction?.activity?.writeCount ?? 0) > 0) writeBinlogNote(transaction as Transaction, 0, note);
-  }
-
-  /** Gives a function or trigger its own savepoint scope. Returns the function that ends the scope. */
-  enterProgram(): () => void {
-    const outer = this.#savepoints;
-    this.#savepoints = [];
-    return () => {
-      this.#savepoints = outer;
-    };
-  }
-
-  hasSavepoint(name: string): boolean {
-    return this.#findSavepoint(name) >= 0;
-  }
-
   /** Locks are kept, unless the savepoint precedes the transaction's first access to a table. Throws 1305. */
   rollbackToSavepoint(name: string): ValueOrPromise<void> {
-    const at = this.#requireSavepoint(name);
-    const savepoint = this.#savepoints[at];
-    this.#savepoints.length = at + 1;
-    if (savepoint?.isAtStart === true) return this.#startOver();
-    this.#rowCounts?.undo(savepoint?.rowCounts);
-    this.#rollBackTo((savepoint?.checkpoint ?? this.#beginCheckpoint) as Checkpoint);
+    const savepoint = this.savepoints.returnTo(name);
+    if (savepoint.isAtStart) return this.#startOver();
+    this.#rowCounts?.undo(savepoint.rowCounts);
+    this.#rollBackTo((savepoint.checkpoint ?? this.#beginCheckpoint) as Checkpoint);
   }
 
   /** Rolls the storage transaction back, while the session's transaction stays open. */
   #startOver(): ValueOrPromise<void> {
-    const kept = [this.#explicit, this.#characteristics, this.#savepoints, this.inTransaction] as const;
-    const temporaryChanges = this.#temporaryChanges;
+    const kept = [this.#explicit, this.inTransaction, this.#temporaryChanges] as const;
+    const characteristics = this.mode.replace(undefined);
+    const restoreSavepoints = this.savepoints.enterScope();
     const ended = this.rollback();
-    this.#temporaryChanges = temporaryChanges;
-    [this.#explicit, this.#characteristics, this.#savepoints, this.#touched] = kept;
+    restoreSavepoints();
+    this.mode.replace(characteristics);
+    [this.#explicit, this.#touched, this.#temporaryChanges] = kept;
     return ended;
   }
-
-  /** Forgets the savepoint and those after it. Throws 1305. */
-  releaseSavepoint(name: string): void {
-    this.#savepoints.length = this.#requireSavepoint(name);
-  }
-
-  #findSavepoint(name: string): number {
-    return this.#savepoints.findIndex((savepoint) => savepoint.name === name.toLowerCase());
-  }
-
-  #requireSavepoint(name: string): number {
-    const at = this.#findSavepoint(name);
-    if (at < 0) throw sqlErrors.spDoesNotExist('SAVEPOINT', name);
-    return at;
-  }
-}
-
-function rethrowAfter(action: () => void): (error: unknown) => never {
-  return (error) => {
-    action();
-    throw error;
-  };
 }

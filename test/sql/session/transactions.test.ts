@@ -4,12 +4,9 @@ import { InterruptibleWaits, type Key, keyOf, NO_TS, realEnv } from '../../../ba
 import { CatalogSnapshot } from '../../../sql/schema/catalog/catalog-snapshot.ts';
 import { fixedFeatures } from '../../../sql/schema/catalog/gateway-features.ts';
 import { ServerLocks } from '../../../sql/schema/catalog/server-locks.ts';
-import {
-  type IsolationLevel,
-  type TransactionCharacteristics,
-  TransactionControl,
-} from '../../../sql/session/state/transaction-control.ts';
+import { TransactionControl } from '../../../sql/session/state/transaction-control.ts';
 import { transactionFailure } from '../../../sql/session/state/transaction-errors.ts';
+import type { IsolationLevel, TransactionCharacteristics } from '../../../sql/session/state/transaction-mode.ts';
 import { type Storage, TransactionError } from '../../../tikv-lite/index.ts';
 import { openCluster, text } from '../../tikv-lite/client/cluster.ts';
 
@@ -181,8 +178,8 @@ test('savepoints nest, are replaced by name, and 1305 names a missing one', asyn
   assert.throws(() => control.rollbackToSavepoint('two'), { errno: 1305, message: 'SAVEPOINT two does not exist' });
   await control.rollbackToSavepoint('start');
   assert.equal(await read(control, A), undefined);
-  control.releaseSavepoint('start');
-  assert.throws(() => control.releaseSavepoint('one'), { errno: 1305 });
+  control.savepoints.release('start');
+  assert.throws(() => control.savepoints.release('one'), { errno: 1305 });
   await write(control, B, 'kept');
   await control.commit();
   assert.equal(await committed(storage, A), undefined);
@@ -214,7 +211,7 @@ test('a statement that met a conflict runs again on newer data', async () => {
 test('READ ONLY refuses writes with 1792; SET TRANSACTION is for the next one only', async () => {
   const { control } = await open();
   await control.start({ snapshot: false, readOnly: true });
-  assert.equal(control.isReadOnly, true);
+  assert.equal(control.mode.isReadOnly, true);
   control.startStatement();
   assert.throws(() => control.writable(), { errno: 1792 });
   await control.commit();
@@ -231,11 +228,11 @@ test('READ ONLY refuses writes with 1792; SET TRANSACTION is for the next one on
 test('AND CHAIN begins the next transaction like the last', async () => {
   const { control } = await open();
   await control.start({ snapshot: false, readOnly: true });
-  const previous = control.characteristics();
+  const previous = control.mode.characteristics;
   await control.commit();
   control.startLike(previous);
   assert.equal(control.inTransaction, true);
-  assert.equal(control.isReadOnly, true);
+  assert.equal(control.mode.isReadOnly, true);
   await control.rollback();
 });
 

@@ -30,7 +30,7 @@ function inside<T>(
   const { state, functions } = session;
   const { lastInsertId, rowCount, foundRows } = state;
   const { lastInsertIdChanges } = functions;
-  const leaveSavepoints = session.transaction.enterProgram();
+  const leaveSavepoints = session.transaction.savepoints.enterScope();
   const writer = new RefusingWriter(info.kind);
   return withFinally(
     () =>

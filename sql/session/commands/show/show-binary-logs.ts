@@ -83,7 +83,7 @@ function warnOfSpelling(session: Session, old: string, instead: string): void {
 }
 
 async function showStatus(session: Session, answer: Answer): Promise<void> {
-  const status = await session.server.binlog?.status(session.transaction.past?.ts);
+  const status = await session.server.binlog?.status(session.transaction.mode.past?.ts);
   const rows =
     status === undefined || status.file === ''
       ? []

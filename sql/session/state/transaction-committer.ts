@@ -1,0 +1,129 @@
+/**
+ * Ends a session's storage transactions. A commit with changes waits for the global read lock (FLUSH TABLES WITH READ
+ * LOCK), and is counted and traced.
+ */
+
+import { isPromise, type Tracer, type ValueOrPromise } from '../../../base/index.ts';
+import { sqlErrors } from '../../../engine/index.ts';
+import type { Transaction } from '../../../tikv-lite/index.ts';
+import type { ServerLocks } from '../../schema/catalog/server-locks.ts';
+import { changesCluster } from '../../schema/temporary/routed-storage.ts';
+import type { HeldLocks } from './held-locks.ts';
+
+export interface CommitSettings {
+  readonly tracer?: Tracer | undefined;
+  /** The server-wide locks of FLUSH TABLES WITH READ LOCK, and the session's own explicit locks. */
+  readonly serverLocks: ServerLocks;
+  readonly heldLocks: Pick<HeldLocks, 'keepsOthersFromWriting' | 'patience'>;
+  /** Called when a transaction has ended, whether or not it committed. */
+  ended(transaction: Transaction): void;
+}
+
+export class TransactionCommitter {
+  /** The number of commits with changes so far. */
+  commits = 0;
+  /** The bytes written by all commits. */
+  writtenBytes = 0;
+  /** The transaction whose commit is in progress. It is no longer the open one. */
+  committing: Transaction | undefined;
+  readonly #settings: CommitSettings;
+
+  constructor(settings: CommitSettings) {
+    this.#settings = settings;
+  }
+
+  get isCommitting(): boolean {
+    return this.committing !== undefined;
+  }
+
+  /** Throws TransactionError. */
+  commit(transaction: Transaction): ValueOrPromise<void> {
+    return this.#end(transaction, () => (transaction.isDirty ? this.#commit(transaction) : transaction.commit()));
+  }
+
+  rollback(transaction: Transaction): ValueOrPromise<void> {
+    return this.#end(transaction, () => transaction.rollback());
+  }
+
+  /** Runs a step of an XA transaction that the global read lock blocks like a commit. Throws errors 1205 and 1223. */
+  async asCommit<T>(step: () => Promise<T>): Promise<T> {
+    const { serverLocks, heldLocks } = this.#settings;
+    if (heldLocks.keepsOthersFromWriting) throw sqlErrors.cantUpdateWithReadLock();
+    while (!serverLocks.enterCommit()) await serverLocks.untilOpen(heldLocks.patience, 'Waiting for commit lock');
+    try {
+      return await step();
+    } finally {
+      serverLocks.leaveCommit();
+    }
+  }
+
+  #commit(transaction: Transaction): ValueOrPromise<unknown> {
+    const { tracer } = this.#settings;
+    return tracer === undefined
+      ? this.#commitNow(transaction)
+      : tracer.span('commit', {}, () => this.#commitNow(transaction));
+  }
+
+  #commitNow(transaction: Transaction): ValueOrPromise<unknown> {
+    const { serverLocks } = this.#settings;
+    this.commits++;
+    this.writtenBytes += transaction.sizeBytes;
+    if (!changesCluster(transaction)) return transaction.commit();
+    if (!serverLocks.enterCommit()) return this.#commitWhenOpen(transaction);
+    let committed: ValueOrPromise<unknown>;
+    try {
+      committed = transaction.commit();
+    } catch (error) {
+      serverLocks.leaveCommit();
+      throw error;
+    }
+    if (!isPromise(committed)) {
+      serverLocks.leaveCommit();
+      return committed;
+    }
+    this.committing = transaction;
+    return committed.finally(() => {
+      serverLocks.leaveCommit();
+      this.committing = undefined;
+    });
+  }
+
+  /**
+   * Waits for the global read lock to be released, and then commits. If the wait fails, the transaction is rolled back.
+   */
+  async #commitWhenOpen(transaction: Transaction): Promise<void> {
+    const { serverLocks, heldLocks } = this.#settings;
+    this.committing = transaction;
+    try {
+      await serverLocks.untilOpen(heldLocks.patience, 'Waiting for commit lock');
+    } catch (error) {
+      await transaction.rollback();
+      throw error;
+    } finally {
+      this.committing = undefined;
+    }
+    await this.#commit(transaction);
+  }
+
+  /** Runs the commit or rollback, and then reports the end of the transaction, whatever the outcome. */
+  #end(transaction: Transaction, last: () => ValueOrPromise<unknown>): ValueOrPromise<void> {
+    const ended = (): void => this.#settings.ended(transaction);
+    let outcome: ValueOrPromise<unknown>;
+    try {
+      outcome = last();
+    } catch (error) {
+      ended();
+      throw error;
+    }
+    if (isPromise(outcome)) return outcome.then(ended, rethrowAfter(ended));
+    ended();
+    return undefined;
+  }
+}
+
+function rethrowAfter(action: () => void): (error: unknown) => never {
+  return (error) => {
+    action();
+    throw error;
+  };
+}

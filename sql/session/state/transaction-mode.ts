@@ -1,0 +1,104 @@
+/**
+ * The isolation level, access mode and read time of a session's transaction. They come from the session's variables,
+ * from SET TRANSACTION and from START TRANSACTION, and are fixed from their first use until the transaction ends.
+ */
+
+import { type Ts, type ValueOrPromise, withFinally } from '../../../base/index.ts';
+
+export type IsolationLevel = 'READ-UNCOMMITTED' | 'READ-COMMITTED' | 'REPEATABLE-READ' | 'SERIALIZABLE';
+
+export interface TransactionCharacteristics {
+  readonly isolation: IsolationLevel;
+  readonly readOnly: boolean;
+  /** Set by AS OF in START TRANSACTION or SET TRANSACTION. */
+  readonly past?: HistoricalRead | undefined;
+}
+
+/** The time at which a historical transaction reads both rows and schema. Such a transaction cannot write. */
+export interface HistoricalRead {
+  /** What chose the time. The last two last for one statement, including the functions that it calls. */
+  readonly origin: 'transaction' | 'tidb_snapshot' | 'clause' | 'tidb_read_staleness';
+  readonly ts: Ts;
+}
+
+export interface ModeSettings {
+  /** transaction_isolation and transaction_read_only. */
+  defaults(): TransactionCharacteristics;
+  /** tidb_snapshot, which cannot change during a transaction. */
+  snapshot(): HistoricalRead | undefined;
+}
+
+export class TransactionMode {
+  readonly #settings: ModeSettings;
+  #characteristics: TransactionCharacteristics | undefined;
+  #next: Partial<TransactionCharacteristics> | undefined;
+  /** The time that the running statement has chosen for itself. */
+  #statementPast: HistoricalRead | undefined;
+
+  constructor(settings: ModeSettings) {
+    this.#settings = settings;
+  }
+
+  /** The time at which the open or next transaction reads, or undefined for the present. Every read follows it. */
+  get past(): HistoricalRead | undefined {
+    return this.#statementPast ?? (this.#characteristics ?? this.#next)?.past ?? this.#settings.snapshot();
+  }
+
+  get isolation(): IsolationLevel {
+    return this.characteristics.isolation;
+  }
+
+  get isReadOnly(): boolean {
+    return this.characteristics.readOnly || this.past !== undefined;
+  }
+
+  get characteristics(): TransactionCharacteristics {
+    if (this.#characteristics !== undefined) return this.#characteristics;
+    const defaults = this.#settings.defaults();
+    this.#characteristics = this.#next === undefined ? defaults : { ...defaults, ...this.#next };
+    return this.#characteristics;
+  }
+
+  get readsCommitted(): boolean {
+    const { isolation } = this.characteristics;
+    return isolation === 'READ-COMMITTED' || isolation === 'READ-UNCOMMITTED';
+  }
+
+  /** Runs one statement as a historical transaction. */
+  readingAt(past: HistoricalRead, run: () => ValueOrPromise<void>): ValueOrPromise<void> {
+    const outer = this.#statementPast;
+    this.#statementPast = past;
+    return withFinally(run, () => {
+      this.#statementPast = outer;
+    });
+  }
+
+  /** Discards the settings of SET TRANSACTION. COMMIT and ROLLBACK do this even if no transaction was started. */
+  forgetNext(): void {
+    this.#next = undefined;
+  }
+
+  /** Changes the next transaction only. None may be open. */
+  setNext(next: Partial<TransactionCharacteristics>): void {
+    this.#next = { ...this.#next, ...next };
+    this.#characteristics = undefined;
+  }
+
+  /** Fixes the characteristics for START TRANSACTION, whose clauses override those of SET TRANSACTION. */
+  start(readOnly: boolean | undefined, past: HistoricalRead | undefined): void {
+    this.#characteristics = {
+      ...this.#settings.defaults(),
+      ...this.#next,
+      ...(readOnly === undefined ? {} : { readOnly }),
+      ...(past === undefined ? {} : { past }),
+    };
+    this.#next = undefined;
+  }
+
+  /** Replaces the fixed characteristics and returns them. With undefined, the next use fixes them again. */
+  replace(characteristics: TransactionCharacteristics | undefined): TransactionCharacteristics | undefined {
+    const previous = this.#characteristics;
+    this.#characteristics = characteristics;
+    return previous;
+  }
+}

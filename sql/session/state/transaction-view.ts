@@ -1,0 +1,40 @@
+/** What the consistent reads of one transaction see: a snapshot of the rows, and the schema of that time. */
+
+import type { Ts } from '../../../base/index.ts';
+import type { Reader, Transaction } from '../../../tikv-lite/index.ts';
+import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
+import type { RepairedView } from '../../schema/table/repaired-view.ts';
+import type { OlderTransaction } from './statement-planner.ts';
+
+export class TransactionView {
+  /** The equivalent of InnoDB's read view, which all consistent reads of the transaction use. */
+  reader: Reader | undefined;
+  /** Replaces the view once the transaction has written indexed rows after opening it. */
+  repaired: RepairedView | undefined;
+  /** The view's timestamp, if it is not the transaction's start timestamp. */
+  ts: Ts | undefined;
+  /** The schema at the view's timestamp, or at the transaction's start if there is no view yet. */
+  pinned: CatalogSnapshot | undefined;
+  /** Ids of the tables that were read in the view. */
+  #readTables: Set<number> | undefined;
+
+  noteReads(tables: readonly number[]): void {
+    this.#readTables ??= new Set();
+    for (const table of tables) this.#readTables.add(table);
+  }
+
+  /** Describes `owner` to the planner if the view is open and predates the latest schema. */
+  olderThan(latest: CatalogSnapshot, owner: Transaction): OlderTransaction | undefined {
+    const { pinned } = this;
+    if (pinned === undefined || pinned.version === latest.version || this.reader === undefined) return undefined;
+    return { pinned, owner, hasRead: (tableId) => this.#readTables?.has(tableId) === true };
+  }
+
+  close(): void {
+    this.reader = undefined;
+    this.repaired = undefined;
+    this.ts = undefined;
+    this.pinned = undefined;
+    this.#readTables = undefined;
+  }
+}
