@@ -9,6 +9,7 @@ import { PlanSettingsPool } from '../session/plan-cache/plan-settings.ts';
 import { SessionState } from '../session/state/session-state.ts';
 import type { RunningSession } from '../session/state/statement-run.ts';
 import { timeZoneOf } from '../session/variables/time-zone.ts';
+import { typedVariable } from '../session/variables/typed-variable.ts';
 import {
   requireVariable,
   type VariableDefinition,
@@ -40,7 +41,7 @@ export function imageOf({ state, functions, server }: RunningSession): SessionIm
     resultCollationId: state.resultCollationId,
     globals: changed((definition) => server.globals.get(definition)),
     variables: changed((definition) => state.variables.get(definition)),
-    userVariables: state.userVariables,
+    userVariables: state.userVariables.values,
   };
 }
 
@@ -55,7 +56,7 @@ export function stateFrom(image: SessionImage, globals: GlobalVariables): Sessio
   const systemZone = timeZoneOf(String(globals.get(requireVariable('system_time_zone'))), UTC);
   const sharing = { settings: new PlanSettingsPool(), countFoundRows: false };
   const state = new SessionState(variables, image.database, systemZone, sharing);
-  for (const [name, value] of image.userVariables) state.userVariables.set(name, value);
+  for (const [name, value] of image.userVariables) state.userVariables.values.set(name, value);
   state.lastInsertId = image.lastInsertId;
   state.rowCount = image.rowCount;
   state.foundRows = image.foundRows;
@@ -135,11 +136,11 @@ export class ImageFunctions implements SessionFunctions {
   }
 
   userVariable(name: string): TypedValue {
-    return this.#state.userVariable(name);
+    return this.#state.userVariables.get(name);
   }
 
   setUserVariable(name: string, value: TypedValue): void {
-    this.#state.setUserVariable(name, value);
+    this.#state.userVariables.set(name, value);
     this.changedVariables.set(name, value);
   }
 
@@ -152,7 +153,7 @@ export class ImageFunctions implements SessionFunctions {
       throw sqlErrors.incorrectGlobalLocalVariable(definition.name, 'GLOBAL');
     }
     const value = scope === 'global' ? this.#globals.get(definition) : this.#state.variables.get(definition);
-    return this.#state.typed(definition, value);
+    return typedVariable(definition, value);
   }
 
   readonly statementDigestText = statementDigestText;

@@ -48,7 +48,7 @@ export async function runBinding(session: Session, statement: BindingStatement, 
 
 async function change({ server, state }: Session, scope: Scope, digest: string, edit: BindingEdit): Promise<void> {
   if (scope === 'global') await server.bindings.changeGlobal(digest, edit);
-  else state.useBindings(server.bindings.changeSession(state.bindings, digest, edit));
+  else state.planning.useBindings(server.bindings.changeSession(state.planning.bindings, digest, edit));
 }
 
 /** Parses and normalizes one of the statements inside a binding statement. */
@@ -124,7 +124,7 @@ export function showBindings(session: Session, scope: Scope, where: string, answ
     const local = new Date(ms + 1000 * state.timeZone.offsetSecondsAt(ms * 1000));
     return local.toISOString().slice(0, -1).replace('T', ' ');
   };
-  const { byDigest } = scope === 'global' ? server.bindings.global : state.bindings;
+  const { byDigest } = scope === 'global' ? server.bindings.global : state.planning.bindings;
   const rows = [...byDigest.values()]
     .sort((left, right) => right.updatedMs - left.updatedMs)
     .map((binding) => [

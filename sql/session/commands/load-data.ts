@@ -375,7 +375,7 @@ class Loader {
       const field = nullField !== undefined && fields[i] === nullField ? null : fields[i];
       const value = typeof field === 'string' ? this.#text.valueOf(field) : field;
       if ('column' in target) values.push(value);
-      else this.#session.state.setUserVariable(target.variable, { value: value ?? null, type: this.#text.type });
+      else this.#session.state.userVariables.set(target.variable, { value: value ?? null, type: this.#text.type });
     }
     return values;
   }

@@ -45,7 +45,7 @@ export async function selectInto(
     const type = resultColumns[i]?.type;
     if (row === undefined || type === undefined) continue;
     if (target.kind !== 'user-variable') throw sqlErrors.spUndeclaredVar(target.name.name);
-    session.state.setUserVariable(target.name, { value: row[i] ?? null, type });
+    session.state.userVariables.set(target.name, { value: row[i] ?? null, type });
   }
   session.ok(answer, resultRows.length);
 }

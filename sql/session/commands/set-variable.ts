@@ -275,7 +275,7 @@ async function storeInSession(session: Session, definition: VariableDefinition, 
   state.variables.set(definition, value);
   alsoSet(session, name, value);
   state.refresh();
-  state.noteVariable(name);
+  state.tracker.noteVariable(name);
 }
 
 /** Keeps each character set variable consistent with its collation variable. */

@@ -24,8 +24,8 @@ async function assignmentOf(session: Session, assignment: SetAssignment, source:
           ? await session.statements.evaluate(source.subarray(given.start, given.end))
           : await evaluated(session, given, source);
       return async () => {
-        session.state.setUserVariable(name, value === null ? UNSET_USER_VARIABLE : { value, type });
-        session.state.noteState();
+        session.state.userVariables.set(name, value === null ? UNSET_USER_VARIABLE : { value, type });
+        session.state.tracker.noteState();
       };
     }
     case 'system-variable': {

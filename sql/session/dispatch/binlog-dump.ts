@@ -20,7 +20,7 @@ const NANOSECONDS_PER_MS = 1e6;
 
 /** Reads a user variable that has both a new and an old name. Clients may set either or both. */
 function given(session: Session, suffix: string, prefixes: readonly string[] = ['source', 'master']): Datum {
-  const values = prefixes.map((prefix) => session.state.userVariable(`${prefix}_${suffix}`).value);
+  const values = prefixes.map((prefix) => session.state.userVariables.get(`${prefix}_${suffix}`).value);
   return values.find((value) => value !== null) ?? null;
 }
 
@@ -80,7 +80,7 @@ export async function dumpLog(session: Session, command: DumpCommand, open: () =
     ...(await placeOf(session, binlog, command)),
     ...{ gtids, waits },
     checksum: checksumOf(session),
-    isMariaDb: session.state.userVariable('mariadb_slave_capability').value !== null,
+    isMariaDb: session.state.userVariables.get('mariadb_slave_capability').value !== null,
     heartbeatMs: heartbeatMs(session),
     filterStatement: statementFilterOf(globals, identity),
   };

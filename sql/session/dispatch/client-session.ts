@@ -125,7 +125,7 @@ export class ClientSession implements SqlSession {
   }
 
   takeStateChanges(): readonly SessionStateChange[] | undefined {
-    return this.session.state.takeChanges();
+    return this.session.state.tracker.takeChanges();
   }
 
   registerReplica(replica: ReplicaRegistration): void {

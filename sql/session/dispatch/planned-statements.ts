@@ -92,7 +92,7 @@ export class PlannedStatements {
     }
     const literals = normalized === undefined || normalized.next < text.length ? undefined : literalValues(normalizer);
     if (normalized === undefined || literals === undefined) return runParsed(text, writer);
-    const known = plans.find(normalized, literals, state.planSettings, planner.schema().version);
+    const known = plans.find(normalized, literals, state.planning.settings, planner.schema().version);
     if (known === undefined) return this.#planText(text, literals, answer, runParsed, origin);
     if (origin === 'client') this.#startStatement();
     const done = this.#runner.run(known.plan, literals.values, known.kind, known.ignore, answer);
@@ -147,7 +147,7 @@ export class PlannedStatements {
       const ignore = isIgnore(statement);
       const isWorthKeeping = isRepeated || (ready.columnarTables?.length ?? 0) > 0;
       if (isWorthKeeping && ready.cacheable && request.fitsKey()) {
-        plans.keep(key, literals, state.planSettings, version, { plan: ready, kind, ignore, memoryBytes });
+        plans.keep(key, literals, state.planning.settings, version, { plan: ready, kind, ignore, memoryBytes });
       }
       const done = this.#runner.run(ready, literals.values, kind, ignore, answer);
       return isPromise(done) ? this.#orAgain(done, () => this.#runCached(text, answer, runParsed, origin)) : done;
@@ -181,7 +181,7 @@ export class PlannedStatements {
   ): ValueOrPromise<void> {
     // Only plans that read current data are cached.
     if (this.#readsPast() || (prepared.plan === undefined && namesTime(prepared.statement))) {
-      const settings = this.#session.state.planSettingsFor(prepared.settings);
+      const settings = this.#session.state.planning.settingsFor(prepared.settings);
       return this.#runInPast(prepared.statement, prepared.source, parameters, answer, settings);
     }
     const done = this.#runPreparedPlan(prepared, parameters, answer);
@@ -199,7 +199,7 @@ export class PlannedStatements {
     // Temporary tables can shadow table names, so a session that has any does not share plans.
     if (this.#session.plans.temporary !== undefined) prepared.stopSharing?.();
     const schemaVersion = this.#session.planner.schema().version;
-    const settings = this.#session.state.planSettingsFor(prepared.settings);
+    const settings = this.#session.state.planning.settingsFor(prepared.settings);
     const execution = { schemaVersion, settings, parameters, values };
     const known = behind === undefined ? knownPlan(prepared.plan, execution) : undefined;
     if (known !== undefined) return this.#runStatementPlan(known, values, statement, answer, prepared.isStrict);

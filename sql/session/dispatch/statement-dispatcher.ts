@@ -109,7 +109,7 @@ export class StatementDispatcher implements StatementRunner {
     const { process } = this.#session;
     const part = text.subarray(from, next);
     process.log.piece = part;
-    process.detachString = () => trimmedText(part);
+    process.currentText = () => trimmedText(part);
     const answer = { writer, more: next < text.length };
     const run = (): ValueOrPromise<void> => this.#runParsed({ statement, memoryBytes }, text, answer);
     // A text with one statement has already been looked up in the plan cache.
@@ -247,10 +247,10 @@ export class StatementDispatcher implements StatementRunner {
     const { login, planner, plans, server, state } = this.#session;
     server.runningStatementMemory.admit(text.length);
     // Temporary tables can shadow table names, so a session that has any does not share texts.
-    const settings = plans.temporary === undefined ? state.planSettings : undefined;
+    const settings = plans.temporary === undefined ? state.planning.settings : undefined;
     const prepared = new CachedPreparedStatement(
       server.preparedTexts.get(text, plans.parsing, settings),
-      state.planSettings,
+      state.planning.settings,
     );
     const { statement } = prepared;
     login.limits?.checkPassword(statement);
@@ -282,8 +282,8 @@ export class StatementDispatcher implements StatementRunner {
   #execute(prepared: PreparedStatement, parameters: readonly BoundParameter[], answer: Answer): ValueOrPromise<void> {
     const { statement, source } = prepared;
     const { process, server } = this.#session;
-    process.detachString = () => textWithValues(source, statement, parameters);
-    if (server.logs.hearsCommands) process.log.heard('Execute', process.detachString());
+    process.currentText = () => textWithValues(source, statement, parameters);
+    if (server.logs.hearsCommands) process.log.heard('Execute', process.currentText());
     const traits = traitsOf(statement);
     if (traits.runsAs === 'command' || statement.kind === 'truncate-table') {
       this.unbound = parameters;

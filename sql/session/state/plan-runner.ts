@@ -133,7 +133,7 @@ export class PlanRunner {
     if (this.#keepsWaits) this.waits.restart();
     else this.waits.clear(deadlineMs);
     this.#keepsWaits = false;
-    state.keepUserVariables();
+    state.userVariables.startStatement();
     transaction.startStatement(plan, answer.isExpression);
     const { tracer } = this.#session.env;
     if (tracer === undefined) return this.#runToEnd(plan, run, answer);
@@ -153,7 +153,7 @@ export class PlanRunner {
   #runInner(plan: ExecutablePlan, run: StatementRun, answer: Answer): ValueOrPromise<void> {
     const { transaction, state } = this.#session;
     const { waits } = this;
-    const variables = state.enterInner();
+    const variables = state.userVariables.enterInner();
     this.waits = waits.inner();
     transaction.enterStatement();
     return withFinally(
@@ -164,7 +164,7 @@ export class PlanRunner {
       () => {
         transaction.leaveStatement();
         this.waits = waits;
-        state.leaveInner(variables);
+        state.userVariables.leaveInner(variables);
       },
     );
   }
@@ -184,7 +184,7 @@ export class PlanRunner {
   }
 
   #end(plan: ExecutablePlan, run: StatementRun, outer: StatementRun | undefined): void {
-    this.#session.state.isLastPlanFromBinding = plan.isFromBinding === true;
+    this.#session.state.planning.isLastPlanFromBinding = plan.isFromBinding === true;
     this.#running = outer;
     const counter = outer ?? this;
     counter.rowsExamined += run.rowsExamined;
@@ -346,7 +346,7 @@ export class PlanRunner {
   #forgetEffects(run: StatementRun): void {
     const { state } = this.#session;
     run.redo();
-    state.restoreUserVariables();
+    state.userVariables.undoStatement();
     state.diagnostics.returnTo(run.diagnosticsBefore);
   }
 

@@ -3,11 +3,11 @@
  * and system variables.
  */
 
-import type { SourcePositionWait } from '../../../engine/index.ts';
 import {
   type FileContents,
   type GtidSet,
   type SessionFunctions,
+  type SourcePositionWait,
   sqlErrors,
   type TypedValue,
 } from '../../../engine/index.ts';
@@ -19,6 +19,7 @@ import { statementDigestText } from '../monitoring/statement-digest.ts';
 import { LOG_SETS, LogBehind } from '../replication/binlog-variables.ts';
 import { waitForPosition } from '../replication/channels/wait-for-position.ts';
 import { waitForGtids } from '../replication/wait-for-gtids.ts';
+import { typedVariable } from '../variables/typed-variable.ts';
 import { findVariable } from '../variables/variable-definition.ts';
 import { withReplicatedChanges } from './replicated-changes.ts';
 import type { ServerContext } from './server-context.ts';
@@ -99,11 +100,11 @@ export class SessionFunctionsView implements SessionFunctions {
   }
 
   userVariable(name: string): TypedValue {
-    return this.#state.userVariable(name);
+    return this.#state.userVariables.get(name);
   }
 
   setUserVariable(name: string, value: TypedValue): void {
-    this.#state.setUserVariable(name, value);
+    this.#state.userVariables.set(name, value);
   }
 
   /** Throws 1193 (unknown) and 1238 (asked for in a scope it does not have). */
@@ -118,7 +119,7 @@ export class SessionFunctionsView implements SessionFunctions {
     }
     this.#requireLog(definition.name);
     const value = scope === 'global' ? this.#server.globals.get(definition) : this.#state.variables.get(definition);
-    return this.#state.typed(definition, value);
+    return typedVariable(definition, value);
   }
 
   /** Throws LogBehind the first time that a statement reads a GTID set, so that it waits for the binlog to catch up. */

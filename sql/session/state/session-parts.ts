@@ -23,7 +23,7 @@ export function openState(session: Session): SessionState {
     ['warning_count', () => state.previousWarningCount],
     ['error_count', () => state.previousErrorCount],
     ['last_insert_id', () => state.lastInsertId],
-    ['last_plan_from_binding', () => Number(state.isLastPlanFromBinding)],
+    ['last_plan_from_binding', () => Number(state.planning.isLastPlanFromBinding)],
     ['identity', () => state.lastInsertId],
     ['max_user_connections', () => login.limits?.maxConnections ?? server.globals.number('max_user_connections')],
   ]);

@@ -57,7 +57,7 @@ export class SessionPlans {
 
   readonly #findBinding = (normalizedSql: string): PlanBinding | undefined => {
     const { server, state } = this.#session;
-    return findBinding(state.bindings, server.bindings.global, state.database, normalizedSql);
+    return findBinding(state.planning.bindings, server.bindings.global, state.database, normalizedSql);
   };
 
   /** Must be called outside a transaction. */
@@ -148,7 +148,7 @@ export class SessionPlans {
 
   request(
     parameterTypes: readonly (FieldType | undefined)[],
-    settings: PlanSettings = this.#session.state.planSettings,
+    settings: PlanSettings = this.#session.state.planning.settings,
   ): PlanRequest {
     return requestPlan(settings, this.#session.functions, parameterTypes, {
       temporaryTables: this.#temporaryTables,

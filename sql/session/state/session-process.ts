@@ -41,7 +41,7 @@ export class SessionProcess implements Process {
   /** The summary of the running command, if it was looked up before the command ran. */
   summary: StatementSummary | undefined;
   /** Returns the running statement, if that is not the command's whole text: one of several, or a prepared one. */
-  detachString: (() => string) | undefined;
+  currentText: (() => string) | undefined;
   readonly #session: Session;
   readonly #activity: AccountActivity;
   #command: ProcessCommand = 'Sleep';
@@ -122,7 +122,7 @@ export class SessionProcess implements Process {
 
   /** Returns the whole text of the running statement, with the values of a prepared statement filled in. */
   runningText(): string {
-    return this.detachString?.() ?? trimmedText(this.#text ?? NO_TEXT);
+    return this.currentText?.() ?? trimmedText(this.#text ?? NO_TEXT);
   }
 
   isCompressed(): boolean {
@@ -189,7 +189,7 @@ export class SessionProcess implements Process {
     const { env, logs, status } = this.#session.server;
     this.#command = command;
     this.#text = text;
-    this.detachString = undefined;
+    this.currentText = undefined;
     this.log.piece = undefined;
     this.sinceMs = env.clock.monotonicMs();
     this.#statementSinceMs = this.sinceMs;
@@ -271,7 +271,7 @@ export class SessionProcess implements Process {
   /** Reports the end of a statement to the slow log and the audit log. */
   #logEnd(tookMs: number, summary: StatementSummary, error: SqlError | undefined): void {
     const isPrepared = this.#command === 'Execute';
-    const executedText = (): string | undefined => this.detachString?.();
+    const executedText = (): string | undefined => this.currentText?.();
     const text = this.#text ?? NO_TEXT;
     this.log.ended({ isPrepared, summary, executedText, text, tookMs, error }, this.#session.planRunner);
   }

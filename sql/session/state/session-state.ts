@@ -6,7 +6,6 @@
  * variables, because `refresh` is called after every change.
  */
 
-import { detachString } from '../../../base/index.ts';
 import {
   type Collation,
   type Datum,
@@ -15,57 +14,39 @@ import {
   type SqlError,
   type SqlMode,
   type SqlWarning,
-  sqlErrors,
   type TimeZone,
-  type TypedValue,
 } from '../../../engine/index.ts';
 import type { ReadOptions, ReplicaRead } from '../../../tikv-lite/index.ts';
 import { type ResultCharset, resultCharsetOf } from '../../protocol/mysql/messages/result-charset.ts';
-import type { SessionStateChange } from '../../protocol/mysql/session-port.ts';
 import type { SessionKinds } from '../../schema/catalog/interned-settings.ts';
 import type { ChangeNotes } from '../../statement/binlog-metadata.ts';
 import { Diagnostics } from '../../statement/diagnostics.ts';
 import { literalCollation } from '../../statement/literal-collation.ts';
-import type { BindingStore } from '../plan-bindings/binding-store.ts';
-import { type BindingSet, NO_BINDINGS } from '../plan-bindings/plan-binding.ts';
-import type { PlanSettings, PlanSettingsPool } from '../plan-cache/plan-settings.ts';
+import { NO_BINDINGS } from '../plan-bindings/plan-binding.ts';
 import { versionIdOf } from '../variables/announced-version.ts';
 import { parseSqlMode } from '../variables/sql-mode.ts';
 import { timeZoneOf } from '../variables/time-zone.ts';
-import { typedVariable, UNSET_USER_VARIABLE } from '../variables/typed-variable.ts';
-import {
-  findVariable,
-  requireVariable,
-  type VariableDefinition,
-  variableText,
-} from '../variables/variable-definition.ts';
 import type { SessionVariables } from '../variables/variable-store.ts';
 import { changeNotesOf } from './binlog-metadata.ts';
 import { type ClientCharsets, clientCharsets } from './client-text.ts';
-import { MAX_USER_VARIABLES } from './limits.ts';
+import { type PlanSharing, SessionPlanning } from './session-planning.ts';
+import { SessionTracker } from './session-tracker.ts';
 import type { HistoricalRead } from './transaction-mode.ts';
-import { LongVariables } from './user-variable-memory.ts';
+import { UserVariables } from './user-variables.ts';
 
 /** The server-wide objects that a session's state uses. */
-export interface PlanSharing {
-  readonly settings: PlanSettingsPool;
-  readonly bindings?: BindingStore | undefined;
-  /** CLIENT_FOUND_ROWS. */
-  readonly countFoundRows: boolean;
+interface SharedState extends PlanSharing {
   /** The tracker that large user variables are charged to. */
   readonly memory?: MemoryTracker | undefined;
   /** The interned session settings of the binlog. */
   readonly kinds?: SessionKinds | undefined;
 }
 
-type ReplacedVariables = Map<string, TypedValue | undefined>;
-
 export class SessionState {
   readonly variables: SessionVariables;
-  readonly userVariables = new Map<string, TypedValue>();
-  readonly #longVariables: LongVariables;
-  /** User variables as they were before the running statement changed them. */
-  #replacedVariables: ReplacedVariables = new Map();
+  readonly userVariables: UserVariables;
+  readonly tracker: SessionTracker;
+  readonly planning: SessionPlanning;
   lastInsertId: number | bigint = 0;
   rowCount = 0;
   foundRows = 0;
@@ -105,24 +86,19 @@ export class SessionState {
   changeNotes: ChangeNotes | undefined;
   /** `binlog_rows_query_log_events`: the statement's text is logged too. */
   logsTexts = false;
-  /** `last_plan_from_binding`: the last statement with a plan took its hints from a binding. */
-  isLastPlanFromBinding = false;
   readonly systemZone: TimeZone;
-  readonly #plans: PlanSharing;
+  readonly #shared: SharedState;
   #database: string | null;
   #sqlModeText = '';
-  #planSettings: PlanSettings | undefined;
-  #bindings = NO_BINDINGS;
-  /** The id of the global bindings when `#planSettings` was built. */
-  #globalBindings = 0;
-  #changes: SessionStateChange[] | undefined;
 
-  constructor(variables: SessionVariables, database: string | null, systemZone: TimeZone, plans: PlanSharing) {
+  constructor(variables: SessionVariables, database: string | null, systemZone: TimeZone, shared: SharedState) {
     this.variables = variables;
     this.#database = database;
     this.systemZone = systemZone;
-    this.#plans = plans;
-    this.#longVariables = new LongVariables(plans.memory);
+    this.#shared = shared;
+    this.userVariables = new UserVariables(shared.memory);
+    this.tracker = new SessionTracker(variables);
+    this.planning = new SessionPlanning(this, shared);
     this.timeZone = systemZone;
     this.sqlMode = parseSqlMode('');
     this.collationConnection = defaultCollation;
@@ -159,10 +135,10 @@ export class SessionState {
     this.maxExecutionMs = this.number('max_execution_time');
     this.longQueryMs = this.number('long_query_time') * 1000;
     this.reads = readOptions(this.variables.getByName('tidb_replica_read') as string);
-    this.changeNotes = changeNotesOf(this.variables, this.#plans.kinds, this.clientCollation);
+    this.changeNotes = changeNotesOf(this.variables, this.#shared.kinds, this.clientCollation);
     this.logsTexts = this.variables.getByName('binlog_rows_query_log_events') === 1;
     if (this.variables.getByName('tidb_snapshot') === '') this.snapshot = undefined;
-    this.#planSettings = undefined;
+    this.planning.invalidate();
   }
 
   get minExaminedRows(): number {
@@ -173,94 +149,8 @@ export class SessionState {
     return this.#database;
   }
 
-  /** The settings that affect this session's plans. They are part of the plan cache key. */
-  get planSettings(): PlanSettings {
-    const globalBindings = this.#plans.bindings?.global.id ?? 0;
-    if (this.#planSettings !== undefined && globalBindings === this.#globalBindings) return this.#planSettings;
-    const usesBindings = this.variables.getByName('tidb_use_plan_baselines') === 1;
-    this.#globalBindings = globalBindings;
-    this.#planSettings = this.#plans.settings.get({
-      sessionBindings: usesBindings ? this.#bindings.id : 0,
-      globalBindings: usesBindings ? globalBindings : 0,
-      database: this.#database,
-      countFoundRows: this.#plans.countFoundRows,
-      sqlMode: this.sqlMode,
-      collationConnection: this.collationConnection,
-      variable: (name) => {
-        const definition = requireVariable(name);
-        return typedVariable(definition, this.variables.get(definition));
-      },
-    });
-    return this.#planSettings;
-  }
-
-  /** Returns the settings for a statement that was prepared under `prepared`. */
-  planSettingsFor(prepared: PlanSettings | undefined): PlanSettings {
-    const current = this.planSettings;
-    return prepared === undefined || prepared === current
-      ? current
-      : this.#plans.settings.forExecution(current, prepared);
-  }
-
-  /** The session's own plan bindings. */
-  get bindings(): BindingSet {
-    return this.#bindings;
-  }
-
-  useBindings(bindings: BindingSet): void {
-    this.#bindings = bindings;
-    this.#planSettings = undefined;
-  }
-
   number(name: string): number {
     return Number(this.variables.getByName(name) ?? 0);
-  }
-
-  typed(definition: VariableDefinition, value: Datum): TypedValue {
-    return typedVariable(definition, value);
-  }
-
-  userVariable(name: string): TypedValue {
-    return this.userVariables.get(name.toLowerCase()) ?? UNSET_USER_VARIABLE;
-  }
-
-  setUserVariable(name: string, value: TypedValue): void {
-    const key = name.toLowerCase();
-    if (!this.userVariables.has(key) && this.userVariables.size >= MAX_USER_VARIABLES) throw sqlErrors.outOfResources();
-    this.#longVariables.set(key, value);
-    if (!this.#replacedVariables.has(key)) this.#replacedVariables.set(key, this.userVariables.get(key));
-    this.userVariables.set(
-      detachString(key),
-      typeof value.value === 'string' ? { ...value, value: detachString(value.value) } : value,
-    );
-  }
-
-  /** Starts a statement. Changes to user variables can be undone back to this point. */
-  keepUserVariables(): void {
-    if (this.#replacedVariables.size > 0) this.#replacedVariables.clear();
-  }
-
-  /** Undoes the statement's changes to user variables before a retry. */
-  restoreUserVariables(): void {
-    for (const [key, value] of this.#replacedVariables) {
-      this.#longVariables.set(key, value);
-      if (value === undefined) this.userVariables.delete(key);
-      else this.userVariables.set(key, value);
-    }
-    this.#replacedVariables.clear();
-  }
-
-  /** Starts a nested statement. Pass the result to `leaveInner` when it ends. */
-  enterInner(): ReplacedVariables {
-    const outer = this.#replacedVariables;
-    this.#replacedVariables = new Map();
-    return outer;
-  }
-
-  /** Ends a nested statement, whose changes to variables become part of the outer statement's. */
-  leaveInner(outer: ReplacedVariables): void {
-    for (const [key, value] of this.#replacedVariables) if (!outer.has(key)) outer.set(key, value);
-    this.#replacedVariables = outer;
   }
 
   /**
@@ -268,16 +158,16 @@ export class SessionState {
    * function that replays the effects when the statement restarts.
    */
   record(): () => () => void {
-    const outer = this.enterInner();
+    const outer = this.userVariables.enterInner();
     const { diagnostics } = this;
     const said = new Diagnostics();
     this.diagnostics = said;
     return () => {
-      const set = [...this.#replacedVariables.keys()].map((key) => [key, this.userVariable(key)] as const);
-      this.leaveInner(outer);
+      const set = this.userVariables.changes();
+      this.userVariables.leaveInner(outer);
       this.diagnostics = diagnostics;
       return () => {
-        for (const [name, value] of set) this.setUserVariable(name, value);
+        for (const [name, value] of set) this.userVariables.set(name, value);
         this.diagnostics.addAll(said, this.number('max_error_count'));
       };
     };
@@ -320,63 +210,25 @@ export class SessionState {
     this.warn({ level: 'Error', errno, message, sqlState, items });
   }
 
-  // ---- CLIENT_SESSION_TRACK -------------------------------------------------------------------------------------------
+  // ---- default database -----------------------------------------------------------------------------------------------
 
   /** Switches the database for a stored program, without notifying the client. */
   enterDatabase(name: string | null): void {
     this.#database = name;
-    this.#planSettings = undefined;
+    this.planning.invalidate();
   }
 
   useDatabase(name: string | null): void {
-    this.#database = name;
-    this.#planSettings = undefined;
-    if (this.variables.getByName('session_track_schema') === 1) this.#note({ kind: 'schema', name: name ?? '' });
-    this.noteState();
-  }
-
-  /** Reports that the session's state has changed, which connection pools need to know. */
-  noteState(): void {
-    if (this.variables.getByName('session_track_state_change') !== 1) return;
-    if (this.#changes?.some(({ kind }) => kind === 'state') !== true) this.#note({ kind: 'state' });
-  }
-
-  noteVariable(name: string): void {
-    // Setting the tracking variable itself does not count as a change.
-    if (name !== 'session_track_state_change') this.noteState();
-    const tracked = this.variables.getByName('session_track_system_variables') as string;
-    const definition = findVariable(name);
-    if (definition === undefined) return;
-    if (tracked !== '*' && !tracked.split(',').some((word) => word.trim() === definition.name)) return;
-    this.#note({
-      kind: 'variable',
-      name: definition.name,
-      value: variableText(definition, this.variables.get(definition)),
-    });
-  }
-
-  #note(change: SessionStateChange): void {
-    this.#changes ??= [];
-    this.#changes.push(change);
-  }
-
-  takeChanges(): readonly SessionStateChange[] | undefined {
-    const changes = this.#changes;
-    this.#changes = undefined;
-    return changes;
-  }
-
-  forgetUserVariables(): void {
-    this.userVariables.clear();
-    this.#longVariables.clear();
+    this.enterDatabase(name);
+    this.tracker.noteDatabase(name);
   }
 
   /** COM_RESET_CONNECTION. */
   reset(): void {
     this.variables.reset();
-    this.#bindings = NO_BINDINGS;
-    this.isLastPlanFromBinding = false;
-    this.forgetUserVariables();
+    this.planning.useBindings(NO_BINDINGS);
+    this.planning.isLastPlanFromBinding = false;
+    this.userVariables.clear();
     this.lastInsertId = 0;
     this.rowCount = 0;
     this.foundRows = 0;

@@ -176,7 +176,7 @@ export class Session implements RunningSession {
     this.process.close();
     const leftXa = this.xa.leave();
     this.locks.close();
-    this.state.forgetUserVariables();
+    this.state.userVariables.clear();
     this.prepared.clear();
     this.planRunner.waits.interrupt();
     const released = chain(

@@ -27,7 +27,7 @@ async function load(text: string, ignore: boolean, batches: readonly (readonly F
   const totals = new LoadTotals();
   for (const rows of batches) {
     const fields = (at: number): Fields => {
-      sql.session.session.state.setUserVariable('extra', { value: at, type: fieldTypes.bigint() });
+      sql.session.session.state.userVariables.set('extra', { value: at, type: fieldTypes.bigint() });
       return rows[at] as Fields;
     };
     await sql.session.session.statements.loadRows(statement, ignore, {

@@ -157,7 +157,7 @@ export class BodyHost implements ProgramHost {
   }
 
   get settings(): object {
-    return this.#session.state.planSettings;
+    return this.#session.state.planning.settings;
   }
 
   get diagnostics(): Diagnostics {
@@ -266,7 +266,7 @@ export class BodyHost implements ProgramHost {
   }
 
   setUserVariable(name: string, value: TypedValue): void {
-    this.#session.state.setUserVariable(name, userVariableOf(value));
+    this.#session.state.userVariables.set(name, userVariableOf(value));
   }
 
   assign(assignment: SetAssignment, value: TypedValue | undefined): ValueOrPromise<void> {

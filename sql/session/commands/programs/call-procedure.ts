@@ -68,6 +68,6 @@ function argumentOf(session: Session, node: Expression, { source, bound, returne
     return { value, store: own ?? ((back, name) => void returned.push({ name, value: back })) };
   }
   if (node.kind !== 'user-variable') return { value };
-  const store = (back: TypedValue): void => session.state.setUserVariable(node.name, userVariableOf(back));
+  const store = (back: TypedValue): void => session.state.userVariables.set(node.name, userVariableOf(back));
   return { value, store };
 }

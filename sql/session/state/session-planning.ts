@@ -1,0 +1,83 @@
+/** Derives and caches what a session's plans depend on: its variables, its default database and the plan bindings. */
+
+import type { Collation, SqlMode } from '../../../engine/index.ts';
+import type { BindingStore } from '../plan-bindings/binding-store.ts';
+import { type BindingSet, NO_BINDINGS } from '../plan-bindings/plan-binding.ts';
+import type { PlanSettings, PlanSettingsPool } from '../plan-cache/plan-settings.ts';
+import { typedVariable } from '../variables/typed-variable.ts';
+import { requireVariable } from '../variables/variable-definition.ts';
+import type { SessionVariables } from '../variables/variable-store.ts';
+
+export interface PlanSharing {
+  readonly settings: PlanSettingsPool;
+  readonly bindings?: BindingStore | undefined;
+  /** CLIENT_FOUND_ROWS. */
+  readonly countFoundRows: boolean;
+}
+
+interface Source {
+  readonly variables: SessionVariables;
+  readonly database: string | null;
+  readonly sqlMode: SqlMode;
+  readonly collationConnection: Collation;
+}
+
+export class SessionPlanning {
+  /** `last_plan_from_binding`: the last statement with a plan took its hints from a binding. */
+  isLastPlanFromBinding = false;
+  readonly #source: Source;
+  readonly #plans: PlanSharing;
+  #settings: PlanSettings | undefined;
+  #bindings = NO_BINDINGS;
+  /** The id of the global bindings when `#settings` was built. */
+  #globalBindings = 0;
+
+  constructor(source: Source, plans: PlanSharing) {
+    this.#source = source;
+    this.#plans = plans;
+  }
+
+  /** The settings that affect this session's plans. They are part of the plan cache key. */
+  get settings(): PlanSettings {
+    const globalBindings = this.#plans.bindings?.global.id ?? 0;
+    if (this.#settings !== undefined && globalBindings === this.#globalBindings) return this.#settings;
+    const usesBindings = this.#source.variables.getByName('tidb_use_plan_baselines') === 1;
+    this.#globalBindings = globalBindings;
+    this.#settings = this.#plans.settings.get({
+      sessionBindings: usesBindings ? this.#bindings.id : 0,
+      globalBindings: usesBindings ? globalBindings : 0,
+      database: this.#source.database,
+      countFoundRows: this.#plans.countFoundRows,
+      sqlMode: this.#source.sqlMode,
+      collationConnection: this.#source.collationConnection,
+      variable: (name) => {
+        const definition = requireVariable(name);
+        return typedVariable(definition, this.#source.variables.get(definition));
+      },
+    });
+    return this.#settings;
+  }
+
+  /** Returns the settings for a statement that was prepared under `prepared`. */
+  settingsFor(prepared: PlanSettings | undefined): PlanSettings {
+    const current = this.settings;
+    return prepared === undefined || prepared === current
+      ? current
+      : this.#plans.settings.forExecution(current, prepared);
+  }
+
+  /** The session's own plan bindings. */
+  get bindings(): BindingSet {
+    return this.#bindings;
+  }
+
+  useBindings(bindings: BindingSet): void {
+    this.#bindings = bindings;
+    this.#settings = undefined;
+  }
+
+  /** Must be called after every change of the source. */
+  invalidate(): void {
+    this.#settings = undefined;
+  }
+}
