@@ -17,7 +17,7 @@ import {
 import type { Expression, SplitStatement } from '../../../parser/index.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import type { Answer, Session } from '../state/session.ts';
-import { StatementRun } from '../state/statement-run.ts';
+import { StatementEvaluation } from '../state/statement-evaluation.ts';
 import { answerRows, resultColumn } from './rows.ts';
 import { askCluster, indexOf, tableOf } from './show/show-regions.ts';
 
@@ -132,7 +132,7 @@ async function valuesOf(
   if (row.length === 0 || row.length > target.columns.length) {
     throw sqlErrors.invalidSplitRegionRanges(`${target.name} region value count should be ${target.columns.length}`);
   }
-  const context = new StatementRun(session, [], 'other', false, 0);
+  const context = new StatementEvaluation(session, [], 'other', false, 0);
   const values: Datum[] = [];
   for (const [at, expression] of row.entries()) {
     const { value, type } = await session.statements.evaluate(source.subarray(expression.start, expression.end));

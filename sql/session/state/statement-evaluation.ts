@@ -1,0 +1,165 @@
+/** What the expressions and operators of a running statement see: the session's settings, the time and spill space. */
+
+import { createHash } from 'node:crypto';
+import { pause, yieldNow } from '../../../base/index.ts';
+import {
+  type Datum,
+  type EvaluationContext,
+  findTimeZone,
+  type HostCodecs,
+  type LongCallStep,
+  type SessionFunctions,
+  type SpillSpace,
+  type SqlError,
+  type SqlMode,
+  type SqlWarning,
+  StatementSuspended,
+  type TimeZone,
+} from '../../../engine/index.ts';
+import { Frame, type FrameHost } from '../../statement/frame.ts';
+import type { StatementKind } from '../../statement/statement-context.ts';
+import { nodeCodecs } from './host-codecs.ts';
+import type { ServerContext } from './server-context.ts';
+import type { SessionState } from './session-state.ts';
+import { StatementSpill } from './statement-spill.ts';
+
+/**
+ * The delay before moving to a helper process. Starting one blocks the event loop too, so clients that were held up get
+ * their responses first, even after a commit.
+ */
+const BEFORE_HELPER_MS = 10;
+
+/** The part of the session that expressions use. */
+export interface EvaluatingSession extends FrameHost {
+  readonly state: SessionState;
+  readonly functions: SessionFunctions;
+  readonly server: Pick<ServerContext, 'memory' | 'statementMemoryBytes'>;
+}
+
+export class StatementEvaluation extends Frame implements EvaluationContext {
+  readonly statementKind: StatementKind;
+  readonly ignoreErrors: boolean;
+  usesTimeZone = false;
+  /**
+   * How a long call is handled: it runs here ('stay'), would move the query to a helper ('move'), or has done so
+   * ('met').
+   */
+  longCalls: 'stay' | 'move' | 'met' = 'stay';
+  readonly #session: EvaluatingSession;
+  #statementMicros = -1;
+  #spill: StatementSpill | undefined;
+
+  constructor(
+    session: EvaluatingSession,
+    parameters: readonly Datum[],
+    kind: StatementKind,
+    ignoreErrors: boolean,
+    deadlineMs: number,
+    parent?: Frame,
+  ) {
+    super(session, parameters, deadlineMs, parent);
+    this.#session = session;
+    this.statementKind = kind;
+    this.ignoreErrors = ignoreErrors;
+  }
+
+  get sqlMode(): SqlMode {
+    return this.#session.state.sqlMode;
+  }
+
+  get timeZone(): TimeZone {
+    return this.#session.state.timeZone;
+  }
+
+  get timeLocale(): string {
+    return this.#session.state.variables.getByName('lc_time_names') as string;
+  }
+
+  get statementMicros(): number {
+    if (this.#statementMicros < 0 && this.parent instanceof StatementEvaluation) {
+      // A nested statement uses the start time of the outer statement.
+      this.#statementMicros = this.parent.statementMicros;
+    }
+    if (this.#statementMicros < 0) {
+      const fixed = this.#session.state.variables.getByName('timestamp') as number;
+      this.#statementMicros = fixed > 0 ? Math.round(fixed * 1_000_000) : this.#session.env.clock.nowMicros();
+    }
+    return this.#statementMicros;
+  }
+
+  /** Resets NOW() for the next statement of a procedure. */
+  restartClock(): void {
+    this.#statementMicros = -1;
+  }
+
+  currentMicros(): number {
+    return this.#session.env.clock.nowMicros();
+  }
+
+  random(): number {
+    return this.#session.env.random.float();
+  }
+
+  randomBytes(length: number): Uint8Array {
+    return this.#session.env.random.bytes(length);
+  }
+
+  digest(algorithm: 'md5' | 'sha1' | 'sha224' | 'sha256' | 'sha384' | 'sha512', bytes: Uint8Array): Uint8Array {
+    return createHash(algorithm).update(bytes).digest();
+  }
+
+  get codecs(): HostCodecs {
+    return nodeCodecs;
+  }
+
+  get session(): SessionFunctions {
+    return this.#session.functions;
+  }
+
+  warn(warning: SqlWarning): void {
+    this.#session.state.warn(warning);
+  }
+
+  get warningCount(): number {
+    return this.#session.state.warningCount;
+  }
+
+  warnError(error: SqlError): void {
+    const { errno, message, sqlState } = error;
+    this.#session.state.warn({ level: 'Warning', errno, message, sqlState });
+  }
+
+  get maxAllowedPacket(): number {
+    return this.#session.state.number('max_allowed_packet');
+  }
+
+  findTimeZone(name: string): TimeZone | undefined {
+    return name.toUpperCase() === 'SYSTEM' ? this.#session.state.systemZone : findTimeZone(name);
+  }
+
+  get spill(): SpillSpace | undefined {
+    const { memory, statementMemoryBytes } = this.#session.server;
+    if (this.#spill === undefined && memory.files !== undefined) {
+      const { variables } = this.#session.state;
+      const heldBytes = (): number => this.heldBytes;
+      this.#spill = new StatementSpill(memory.files, memory, statementMemoryBytes, variables, heldBytes);
+    }
+    return this.#spill;
+  }
+
+  beforeLongCall(step?: LongCallStep): void {
+    if (this.longCalls === 'stay') return;
+    this.longCalls = 'met';
+    throw new StatementSuspended(this.#beforeHelper(step));
+  }
+
+  /** Finishes the call in time slices first, because a call that fails needs no helper. */
+  async #beforeHelper(step: LongCallStep | undefined): Promise<void> {
+    const { timers } = this.#session.env;
+    do {
+      await yieldNow(timers);
+      this.checkInterrupted();
+    } while (step?.() === false);
+    await pause(timers, BEFORE_HELPER_MS);
+  }
+}
