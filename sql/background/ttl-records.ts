@@ -5,7 +5,7 @@
 
 import { type Key, keyOf, prefixRange } from '../../base/index.ts';
 import type { Reader, Transaction } from '../../tikv-lite/index.ts';
-import { scanAll } from '../schema/catalog/schema-loader.ts';
+import { scanAll } from '../schema/catalog/range-scans.ts';
 
 const STATUS_PREFIX = 'mshoal:ttl:table:';
 const HISTORY_PREFIX = 'mshoal:ttl:job:';

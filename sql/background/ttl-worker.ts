@@ -22,6 +22,7 @@ import {
 } from '../../engine/index.ts';
 import { quoteIdentifier, quoteQualified, quoteString } from '../../parser/index.ts';
 import type { Catalog } from '../schema/catalog/catalog.ts';
+import { firstPage } from '../schema/catalog/range-scans.ts';
 import { isActive, type TableTtl, ttlColumn, ttlOf } from '../schema/catalog/table-ttl.ts';
 import { tableCodec } from '../schema/table/table-codec.ts';
 import { recordsInKeyOrder } from '../schema/table/table-scan.ts';
@@ -113,11 +114,7 @@ export class TtlWorker {
       { ...range, start: position > range.start ? position : range.start },
       { limit: scanRows },
     );
-    try {
-      return this.#batchesOf(job, await scanner.next(scanRows), deleteRows);
-    } finally {
-      scanner.close();
-    }
+    return this.#batchesOf(job, await firstPage(scanner, scanRows), deleteRows);
   }
 
   #batchesOf(job: TtlJob, page: readonly KvPair[], deleteRows: number): readonly RowBatch[] {

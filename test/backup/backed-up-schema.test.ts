@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BackedUpSchema, rangesOfObjects, showCreateTable } from '../../sql/index.ts';
-import { scanAll } from '../../sql/schema/catalog/schema-loader.ts';
+import { scanAll } from '../../sql/schema/catalog/range-scans.ts';
 import { openTwoGateways } from '../sql/gateways/two-gateways.ts';
 
 test('an unfinished ALTER TABLE is rolled back in the definitions of a backup', async (t) => {

@@ -7,6 +7,7 @@ import { type Key, type KeyRange, type KvPair, prefixRange } from '../../../base
 import { sqlErrors } from '../../../engine/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
 import { writeBinlogNote } from '../../schema/catalog/binlog-records.ts';
+import { firstPage } from '../../schema/catalog/range-scans.ts';
 import { decodeProgress, movedTo, progressKey, putProgress } from '../../schema/catalog/replica-progress.ts';
 import type { ClientSession } from '../../session/dispatch/client-session.ts';
 import { NO_CLIENT, resultOf } from '../../session/dispatch/internal-session.ts';
@@ -191,7 +192,7 @@ export async function discardPrepared(transaction: Transaction, channel: string)
 async function* preparedPages(transaction: Transaction, range: KeyRange): AsyncGenerator<readonly KvPair[], void> {
   for (let { start } = range; ; ) {
     const scanner = transaction.scan({ ...range, start }, { limit: PREPARED_PAGE });
-    const page = await Promise.resolve(scanner.next(PREPARED_PAGE)).finally(() => scanner.close());
+    const page = await firstPage(scanner, PREPARED_PAGE);
     const last = page.at(-1);
     if (last === undefined) return;
     yield page;

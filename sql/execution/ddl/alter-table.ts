@@ -25,6 +25,7 @@ import { encodeCounter } from '../../schema/catalog/id-allocator.ts';
 import { explainLostJob } from '../../schema/catalog/job-recorder.ts';
 import { refuseMerged } from '../../schema/catalog/merged-tables.ts';
 import { autoIncrementKey, rowIdKey, tableKey } from '../../schema/catalog/meta-keys.ts';
+import { firstPage } from '../../schema/catalog/range-scans.ts';
 import { beginCopy, endCopy } from '../../schema/catalog/unfinished-changes.ts';
 import { withNewRanges } from '../../schema/partition/new-ranges.ts';
 import { promotedKey } from '../../schema/table/promoted-key.ts';
@@ -249,8 +250,7 @@ async function isEmpty(context: DdlContext, table: TableInfo): Promise<boolean> 
   const { storage } = context.catalog;
   const reader = storage.snapshot(await storage.currentTs());
   const scanner = scanRecords(reader, table, { limit: 1 });
-  const pairs = await scanner.next(1);
-  scanner.close();
+  const pairs = await firstPage(scanner, 1);
   return pairs.length === 0;
 }
 

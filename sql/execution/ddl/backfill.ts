@@ -14,8 +14,8 @@ import {
   type TableInfo,
   type TimeZone,
 } from '../../../engine/index.ts';
-import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
-import { TransactionError } from '../../../tikv-lite/index.ts';
+import { type Storage, type Transaction, TransactionError } from '../../../tikv-lite/index.ts';
+import { firstPage, pagesOf } from '../../schema/catalog/range-scans.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import { scanRecords } from '../../schema/table/table-scan.ts';
 import { TableWriter } from '../../schema/table/table-writer.ts';
@@ -48,8 +48,7 @@ async function forEachBatchOf(storage: Storage, range: KeyRange, work: BatchWork
       const transaction = storage.begin(ts, { mode: 'pessimistic', maxMemoryBytes: TRANSACTION_BYTES });
       try {
         const scanner = transaction.scan({ start, end: range.end }, { limit: BATCH_ROWS });
-        const page = await scanner.next(BATCH_ROWS);
-        scanner.close();
+        const page = await firstPage(scanner, BATCH_ROWS);
         if (page.length > 0) await work(transaction, page, ts);
         await transaction.commit();
         rows += page.length;
@@ -80,19 +79,13 @@ export async function addEntries(
   const added = indexes.filter(hasEntryPerRow).map((index) => codec.indexCodec(index));
   const texts = indexes.filter(({ hasWords }) => hasWords === true);
   const scanner = scanRecords(transaction, table, {});
-  try {
-    for (;;) {
-      const page = await scanner.next(BATCH_ROWS);
-      if (page.length === 0) return;
-      for (const { key, value } of page) {
-        const handle = codec.handleOf(key);
-        const row = { handle, values: decoder.decode(handle, value, zone) };
-        for (const index of added) await writer.addEntry(transaction, index, row, zone);
-        for (const index of texts) writer.addWords(transaction, index, row, zone);
-      }
+  for await (const page of pagesOf(scanner, BATCH_ROWS)) {
+    for (const { key, value } of page) {
+      const handle = codec.handleOf(key);
+      const row = { handle, values: decoder.decode(handle, value, zone) };
+      for (const index of added) await writer.addEntry(transaction, index, row, zone);
+      for (const index of texts) writer.addWords(transaction, index, row, zone);
     }
-  } finally {
-    scanner.close();
   }
 }
 

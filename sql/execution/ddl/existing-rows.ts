@@ -13,7 +13,7 @@ import type { Reader } from '../../../tikv-lite/index.ts';
 import { rowBinder } from '../../planning/binder/table-expression.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import { tableRules } from '../../schema/table/table-rules.ts';
-import { eachPage, scanRecords } from '../../schema/table/table-scan.ts';
+import { eachPage, isEmptyRange, scanRecords } from '../../schema/table/table-scan.ts';
 import { unverifiedChecks } from './column-dependents.ts';
 import type { DdlContext } from './ddl-context.ts';
 import { findIndex, foreignKeyChecks } from './reference-check.ts';
@@ -82,7 +82,7 @@ function referenceTest(context: DdlContext, database: string, table: TableInfo, 
     if (wanted.includes(null)) return;
     const range = parent && parentRange(context, parent, key, wanted);
     if (range !== undefined && known.entries.has(range.start)) return;
-    if (range === undefined || !(await hasKeys(reader, range))) {
+    if (range === undefined || (await isEmptyRange(reader, range))) {
       throw sqlErrors.noReferencedRow2(describeForeignKey(database, table.name, key));
     }
     known.set(range.start, true);
@@ -112,13 +112,6 @@ function parentRange(
       ? ((codec.recordPrefix + encodeHandleValues(parent, wanted, zone)) as Key)
       : codec.indexCodec(index).encodePrefix(wanted, zone),
   );
-}
-
-async function hasKeys(reader: Reader, range: KeyRange): Promise<boolean> {
-  const scanner = reader.scan(range, { limit: 1 });
-  const page = await scanner.next(1);
-  scanner.close();
-  return page.length > 0;
 }
 
 /** Formats the constraint as in the message of error 1452. */

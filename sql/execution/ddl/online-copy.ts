@@ -13,6 +13,7 @@ import type { Catalog } from '../../schema/catalog/catalog.ts';
 import type { JobWork } from '../../schema/catalog/ddl-job.ts';
 import { encodeCounter } from '../../schema/catalog/id-allocator.ts';
 import { autoIncrementKey, rowIdKey } from '../../schema/catalog/meta-keys.ts';
+import { firstPair } from '../../schema/catalog/range-scans.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import type { IndexChange } from './online-index.ts';
 import { type OnlineChange, type OnlineContext, workOf } from './online-job.ts';
@@ -121,8 +122,6 @@ async function openCopier(
 /** Returns the largest hidden row id in a partially filled copy. */
 async function lastRowId({ storage }: Catalog, table: TableInfo): Promise<bigint> {
   if (table.pkIsHandle || table.isCommonHandle) return 0n;
-  const scanner = storage.snapshot(await storage.currentTs()).scan(recordRange(table.id), { reverse: true, limit: 1 });
-  const [last] = await scanner.next(1);
-  scanner.close();
+  const last = await firstPair(storage.snapshot(await storage.currentTs()), recordRange(table.id), true);
   return last === undefined ? 0n : BigInt(decodeIntHandle(tableCodec(table).handleOf(last.key)));
 }

@@ -30,6 +30,7 @@ import {
   type TimeZone,
 } from '../../../engine/index.ts';
 import type { Snapshot, Storage, Transaction } from '../../../tikv-lite/index.ts';
+import { firstPage, pagesOf } from '../../schema/catalog/range-scans.ts';
 import { notedHandle, type TableCodec, tableCodec } from '../../schema/table/table-codec.ts';
 import { TableWriter } from '../../schema/table/table-writer.ts';
 
@@ -124,8 +125,7 @@ export class TableCopier {
     const behind = [...this.#open.keys()];
     const ts = await this.#options.storage.currentTs();
     const scanner = this.#options.storage.snapshot(ts).scan(range, { limit: PAGE });
-    const page = firstOf(await scanner.next(PAGE));
-    scanner.close();
+    const page = firstOf(await firstPage(scanner, PAGE));
     const last = page.at(-1);
     if (last === undefined) {
       this.#position = undefined;
@@ -216,23 +216,17 @@ export class TableCopier {
   ): AsyncGenerator<{ readonly handles: readonly Handle[]; readonly keys: readonly Key[] }> {
     const scanner = snapshot.scan(recordRange(this.#notesId), {});
     let last: Handle | undefined;
-    try {
-      for (;;) {
-        const page = await scanner.next(PAGE);
-        if (page.length === 0) return;
-        const handles: Handle[] = [];
-        for (const { key } of page) {
-          const handle = notedHandle(this.#notesId, key);
-          const isBelow = this.#position === undefined || this.#source.recordKey(handle) < this.#position;
-          const isCopied = isBelow || this.#isResumed;
-          if (isCopied && handle !== last) handles.push(handle);
-          last = handle;
-        }
-        yield { handles, keys: page.map(({ key }) => key) };
-        await this.#options.yieldPoint();
+    for await (const page of pagesOf(scanner, PAGE)) {
+      const handles: Handle[] = [];
+      for (const { key } of page) {
+        const handle = notedHandle(this.#notesId, key);
+        const isBelow = this.#position === undefined || this.#source.recordKey(handle) < this.#position;
+        const isCopied = isBelow || this.#isResumed;
+        if (isCopied && handle !== last) handles.push(handle);
+        last = handle;
       }
-    } finally {
-      scanner.close();
+      yield { handles, keys: page.map(({ key }) => key) };
+      await this.#options.yieldPoint();
     }
   }
 

@@ -26,8 +26,8 @@ import {
   SqlError,
   spatialGroupOf,
 } from '../../../engine/index.ts';
-import type { Reader } from '../../../tikv-lite/index.ts';
 import type { ArraySearch, KeyAccess, PhysicalScan, WindowSearch } from '../../planning/plan/physical-plan.ts';
+import { firstPair } from '../../schema/catalog/range-scans.ts';
 import { elementsOf } from '../../schema/table/array-index.ts';
 import { SpatialIndexCodec } from '../../schema/table/spatial-index.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
@@ -127,7 +127,7 @@ function spatialSeeker(plan: PhysicalScan, { geometry, readsAllIf }: WindowSearc
     const ranges: KeyRange[] = [];
     const end = prefixNextKey(codec.prefix);
     for (let start: Key | undefined = codec.prefix; start !== undefined; ) {
-      const first = await firstIn(reader, { start, end });
+      const first = await firstPair(reader, { start, end });
       if (first === undefined) break;
       countPairs(context.statement, [first]);
       const inGroup = window.rangesIn(keyIn(first));
@@ -138,15 +138,6 @@ function spatialSeeker(plan: PhysicalScan, { geometry, readsAllIf }: WindowSearc
     const entries = joined(ranges).map((range) => codec.entriesIn(range, timeZone));
     return [{ index: codec.index, ranges: entries, keeps: (entry) => window.meets(keyIn(entry)) }];
   };
-}
-
-async function firstIn(reader: Pick<Reader, 'scan'>, range: KeyRange): Promise<KvPair | undefined> {
-  const scanner = reader.scan(range, { limit: 1 });
-  try {
-    return (await scanner.next(1))[0];
-  } finally {
-    scanner.close();
-  }
 }
 
 function arraySeeker(plan: PhysicalScan, { wanted, needsAll }: ArraySearch): Seeker {

@@ -7,6 +7,7 @@
 
 import { type Key, type KeyRange, type KvPair, prefixNextKey } from '../../../base/index.ts';
 import type { Reader, Scanner } from '../../../tikv-lite/index.ts';
+import { firstPair } from '../../schema/catalog/range-scans.ts';
 import { within } from './key-limits.ts';
 
 const HANDLE_BYTES = 8;
@@ -59,7 +60,10 @@ export class UnsignedHandleScanner implements Scanner {
       // A backward scan meets the high handles of a group last, so they may lie beyond the page.
       const [unread] = this.#reverse && group !== checked ? within([highHandles(group)], range) : [];
       checked = group;
-      if (page.some(hasHighHandle) || (unread !== undefined && (await this.#first(unread)) !== undefined)) {
+      if (
+        page.some(hasHighHandle) ||
+        (unread !== undefined && (await firstPair(this.#reader, unread, this.#reverse)) !== undefined)
+      ) {
         this.close();
         const { key } = page[0] as KvPair;
         yield* this.#byGroups(this.#reverse ? { ...range, end: `${key}\0` as Key } : { ...range, start: key });
@@ -71,7 +75,7 @@ export class UnsignedHandleScanner implements Scanner {
 
   async *#byGroups(range: KeyRange): AsyncGenerator<readonly KvPair[], void> {
     for (let rest: KeyRange | undefined = range; rest !== undefined; ) {
-      const first = await this.#first(rest);
+      const first = await firstPair(this.#reader, rest, this.#reverse);
       if (first === undefined) return;
       const group = groupOf(first);
       const halves = within([lowHandles(group), highHandles(group)], rest);
@@ -87,14 +91,5 @@ export class UnsignedHandleScanner implements Scanner {
     for (let page = await scanner.next(this.#maxPairs); page.length > 0; page = await scanner.next(this.#maxPairs))
       yield page;
     this.close();
-  }
-
-  async #first(range: KeyRange): Promise<KvPair | undefined> {
-    const scanner = this.#reader.scan(range, { reverse: this.#reverse, limit: 1 });
-    try {
-      return (await scanner.next(1))[0];
-    } finally {
-      scanner.close();
-    }
   }
 }

@@ -53,8 +53,9 @@ import { type HeldTable, MetadataLocks, type TableWait } from './metadata-locks.
 import { retryOnConflict } from './metadata-transaction.ts';
 import { PeerRanges } from './peer-ranges.ts';
 import type { Policies } from './policy-store.ts';
+import { scanAll } from './range-scans.ts';
 import { forgetOldVersions, putDiff, SchemaHistory, type TouchedSchema } from './schema-history.ts';
-import { readDatabases, readDatabasesFrom, scanAll } from './schema-loader.ts';
+import { readDatabases, readDatabasesFrom } from './schema-loader.ts';
 import { claimKey } from './schema-records.ts';
 import type { SchemaSync } from './schema-sync.ts';
 import { ServerLocks } from './server-locks.ts';

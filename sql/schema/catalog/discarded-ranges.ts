@@ -16,6 +16,7 @@ import {
 } from '../../../base/index.ts';
 import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
 import { discardedRangeKey, discardedRanges } from './meta-keys.ts';
+import { pagesOf } from './range-scans.ts';
 import { expireRecycled } from './recycle-bin.ts';
 import { SCHEMA_LEASE_MS } from './schema-sync.ts';
 import { capabilitiesOf } from './storage-capabilities.ts';
@@ -75,15 +76,11 @@ export class DiscardedRanges {
     const scanner = this.#storage.snapshot(now).scan(discardedRanges, {});
     // A record is written only once, so a read below the safe point still shows whether it was committed by then.
     const past = this.#storage.snapshot(upTo ?? now, { isWaitedFor: true });
-    try {
-      for (let page = await scanner.next(PAGE); page.length > 0; page = await scanner.next(PAGE)) {
-        for (const [key, value] of await past.batchGet(page.map((pair) => pair.key))) {
-          if (this.#isClosed) return;
-          await this.#destroy(key, JSON.parse(Buffer.from(value).toString()) as RecordJson);
-        }
+    for await (const page of pagesOf(scanner, PAGE)) {
+      for (const [key, value] of await past.batchGet(page.map((pair) => pair.key))) {
+        if (this.#isClosed) return;
+        await this.#destroy(key, JSON.parse(Buffer.from(value).toString()) as RecordJson);
       }
-    } finally {
-      scanner.close();
     }
   }
 

@@ -10,6 +10,7 @@
 import { type Env, type Key, type KeyRange, keyOf, pause, prefixRange, reportIfBug } from '../../../base/index.ts';
 import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
 import { inTransaction } from './metadata-transaction.ts';
+import { firstPage } from './range-scans.ts';
 
 /** Inside the key range that every gateway polls. */
 export const QUESTION_PREFIX = 'mshoal:gateway:q:';
@@ -49,11 +50,7 @@ export async function deleteGatewayRpcs(
   }
   const answers: KeyRange = prefixRange(answerKey(`${gatewayId}:`));
   const scanner = transaction.scan(answers, {});
-  try {
-    for (const { key } of await scanner.next(PAGE)) transaction.delete(key);
-  } finally {
-    scanner.close();
-  }
+  for (const { key } of await firstPage(scanner, PAGE)) transaction.delete(key);
 }
 
 export class GatewayRpc {

@@ -13,8 +13,8 @@ import type { IdAllocator } from './id-allocator.ts';
 import { isSameLease, type JobLease, type JobLeases } from './job-lease.ts';
 import { autoIncrementKey, rowIdKey } from './meta-keys.ts';
 import { inTransaction } from './metadata-transaction.ts';
+import { scanAll } from './range-scans.ts';
 import { SchemaLeaseError } from './registration.ts';
-import { scanAll } from './schema-loader.ts';
 
 const PREFIX = 'mshoal:hidden-table:';
 

@@ -5,8 +5,7 @@ import type { Storage } from '../../../tikv-lite/index.ts';
 import { type DdlJob, decodeJob, encodeJob, hasEnded } from './ddl-job.ts';
 import { endedJobKey, endedJobs, runningJobKey, runningJobs } from './meta-keys.ts';
 import { inTransaction } from './metadata-transaction.ts';
-
-const PAGE = 256;
+import { scanLatest } from './range-scans.ts';
 
 /** Returns running jobs, then finished ones, each newest first. */
 export async function listJobs(storage: Storage): Promise<readonly DdlJob[]> {
@@ -19,17 +18,7 @@ export function runningJobsOf(storage: Storage): Promise<readonly DdlJob[]> {
 }
 
 async function read(storage: Storage, range: KeyRange, reverse: boolean): Promise<readonly DdlJob[]> {
-  const scanner = storage.snapshot(await storage.currentTs()).scan(range, { reverse });
-  const jobs: DdlJob[] = [];
-  try {
-    for (;;) {
-      const page = await scanner.next(PAGE);
-      if (page.length === 0) return jobs;
-      for (const { value } of page) jobs.push(decodeJob(value));
-    }
-  } finally {
-    scanner.close();
-  }
+  return (await scanLatest(storage, range, { reverse })).map(({ value }) => decodeJob(value));
 }
 
 /** Asks the job's owner to roll it back. Returns TiDB's result string: 'successful' or an error message. */

@@ -6,24 +6,13 @@ import type { SchemaEdit } from './catalog.ts';
 import { encodeCounter, parseCounter } from './id-allocator.ts';
 import { policiesRange, policyIdKey, policyKey } from './meta-keys.ts';
 import { decodePolicy, encodePolicy, type PlacementPolicy } from './placement-policy.ts';
+import { scanAll } from './range-scans.ts';
 
 /** Keyed and sorted by lower-case name. */
 export type Policies = ReadonlyMap<string, PlacementPolicy>;
 
-const PAGE = 256;
-
 export async function readPolicies(reader: Pick<Reader, 'scan'>): Promise<Policies> {
-  const scanner = reader.scan(policiesRange, {});
-  const policies: PlacementPolicy[] = [];
-  try {
-    for (;;) {
-      const page = await scanner.next(PAGE);
-      if (page.length === 0) break;
-      policies.push(...page.map(({ value }) => decodePolicy(value)));
-    }
-  } finally {
-    scanner.close();
-  }
+  const policies = (await scanAll(reader, policiesRange)).map(({ value }) => decodePolicy(value));
   const named = policies.map((policy) => [policy.name.toLowerCase(), policy] as const);
   return new Map(named.sort(([a], [b]) => (a < b ? -1 : 1)));
 }

@@ -17,8 +17,7 @@ import {
 } from '../../../tikv-lite/index.ts';
 import { recycleBin, recycleBinKey } from './meta-keys.ts';
 import { inTransaction } from './metadata-transaction.ts';
-
-const PAGE = 256;
+import { pagesOf } from './range-scans.ts';
 
 export interface RecycledObject {
   /** The id of the table or database. */
@@ -59,25 +58,17 @@ export async function listRecycled(
 ): Promise<readonly RecycledObject[]> {
   const found: RecycledObject[] = [];
   const scanner = reader.scan(recycleBin, {});
-  try {
-    for (let page = await scanner.next(PAGE); page.length > 0; page = await scanner.next(PAGE))
-      found.push(...page.map(({ value }) => decode(value)).filter((entry) => entry.ts >= oldest && isWanted(entry)));
-  } finally {
-    scanner.close();
-  }
+  for await (const page of pagesOf(scanner))
+    found.push(...page.map(({ value }) => decode(value)).filter((entry) => entry.ts >= oldest && isWanted(entry)));
   return found.sort((a, b) => Number(b.ts - a.ts));
 }
 
 /** Deletes the entries up to `upTo`. Once it has returned, no FLASHBACK of them can commit. Throws TransactionError. */
 export async function expireRecycled(storage: Storage, upTo: Ts): Promise<void> {
   const scanner = storage.snapshot(await storage.currentTs()).scan(recycleBin, {});
-  try {
-    for (let page = await scanner.next(PAGE); page.length > 0; page = await scanner.next(PAGE)) {
-      const due = page.filter(({ value }) => decode(value).ts <= upTo).map(({ key }) => key);
-      if (due.length > 0) await inTransaction(storage, (transaction) => deleteDue(transaction, due, upTo));
-    }
-  } finally {
-    scanner.close();
+  for await (const page of pagesOf(scanner)) {
+    const due = page.filter(({ value }) => decode(value).ts <= upTo).map(({ key }) => key);
+    if (due.length > 0) await inTransaction(storage, (transaction) => deleteDue(transaction, due, upTo));
   }
 }
 

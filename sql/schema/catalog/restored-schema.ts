@@ -34,9 +34,9 @@ import {
   schemaVersionKey,
 } from './meta-keys.ts';
 import { inTransaction } from './metadata-transaction.ts';
+import { pagesOf } from './range-scans.ts';
 import { withTtlDisabled } from './table-ttl.ts';
 
-const PAGE = 256;
 /** The prefix of all metadata keys. */
 const META = 'm';
 /** The prefix of metadata outside the schema: accounts, variables, and coordination between processes. */
@@ -180,12 +180,7 @@ async function putAll(schema: SchemaEdit, pairs: readonly KvPair[], keepsSpatial
 /** Deletes a range. Without this, the new cluster's own root account would be added to the restored accounts. */
 async function clear(transaction: Transaction, range: KeyRange): Promise<void> {
   const scanner = transaction.scan(range, {});
-  try {
-    for (let page = await scanner.next(PAGE); page.length > 0; page = await scanner.next(PAGE))
-      for (const { key } of page) transaction.delete(key);
-  } finally {
-    scanner.close();
-  }
+  for await (const page of pagesOf(scanner)) for (const { key } of page) transaction.delete(key);
 }
 
 /** Restores the user-configurable binlog settings, and keeps the identity of this cluster's own log. */

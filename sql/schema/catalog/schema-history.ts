@@ -7,16 +7,7 @@
  * The binlog writer pins the versions that it has not read yet.
  */
 
-import {
-  defined,
-  type Key,
-  type KvPair,
-  NO_TS,
-  reportIfBug,
-  type TimerHandle,
-  type Timers,
-  type Ts,
-} from '../../../base/index.ts';
+import { defined, type Key, NO_TS, reportIfBug, type TimerHandle, type Timers, type Ts } from '../../../base/index.ts';
 import type { DatabaseInfo, TableInfo } from '../../../engine/index.ts';
 import { MAX_REMOTE_VALUE_BYTES, type Reader, type Storage, type Transaction } from '../../../tikv-lite/index.ts';
 import type { CatalogDatabase, CatalogSnapshot } from './catalog-snapshot.ts';
@@ -32,6 +23,7 @@ import {
   schemaTimeKey,
 } from './meta-keys.ts';
 import { changeKeys } from './metadata-transaction.ts';
+import { firstPage } from './range-scans.ts';
 
 const KEPT_VERSIONS = 4096;
 /** The maximum number of old versions that one change prunes, so that a long history is deleted in small steps. */
@@ -160,13 +152,9 @@ export async function forgetOldVersions(transaction: Transaction, newest: number
 async function oldestNeed(reader: Reader): Promise<bigint | undefined> {
   const scanner = reader.scan(historyNeeds, {});
   let oldest: bigint | undefined;
-  try {
-    for (const { value } of (await scanner.next(MAX_NEEDS)) as readonly KvPair[]) {
-      const since = parseCounter(value);
-      if (oldest === undefined || since < oldest) oldest = since;
-    }
-  } finally {
-    scanner.close();
+  for (const { value } of await firstPage(scanner, MAX_NEEDS)) {
+    const since = parseCounter(value);
+    if (oldest === undefined || since < oldest) oldest = since;
   }
   return oldest;
 }

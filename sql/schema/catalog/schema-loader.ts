@@ -4,36 +4,22 @@
  * however many tables there are.
  */
 
-import type { Key, KeyRange, KvPair } from '../../../base/index.ts';
+import type { Key } from '../../../base/index.ts';
 import type { DatabaseInfo, TableInfo } from '../../../engine/index.ts';
 import type { Reader } from '../../../tikv-lite/index.ts';
 import { decodeProgram, programKey as nameKey, type ProgramInfo } from '../../statement/program-info.ts';
 import type { CatalogDatabase, CatalogSnapshot } from './catalog-snapshot.ts';
 import { decodeDatabase, decodeTable } from './meta-json.ts';
 import { databasesRange, programsRange, tableKey, tablesRange } from './meta-keys.ts';
+import { scanAll } from './range-scans.ts';
 import { readDiffs } from './schema-history.ts';
 
-const SCAN_PAGE = 256;
 /** Beyond this many versions or lookups of tables, the whole schema is read. */
 const MAX_DIFFS = 256;
 const MAX_LOOKUPS = 4096;
 
 type Databases = ReadonlyMap<string, CatalogDatabase>;
 type DatabaseWithoutTables = Omit<CatalogDatabase, 'tables'>;
-
-export async function scanAll(reader: Reader, range: KeyRange): Promise<readonly KvPair[]> {
-  const scanner = reader.scan(range, {});
-  const all: KvPair[] = [];
-  try {
-    for (;;) {
-      const page = await scanner.next(SCAN_PAGE);
-      if (page.length === 0) return all;
-      all.push(...page);
-    }
-  } finally {
-    scanner.close();
-  }
-}
 
 export async function readDatabases(reader: Reader): Promise<Databases> {
   const databases = new Map<string, CatalogDatabase>();

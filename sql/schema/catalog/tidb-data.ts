@@ -3,6 +3,7 @@
 import { keyOf, prefixRange } from '../../../base/index.ts';
 import type { Snapshot } from '../../../tikv-lite/index.ts';
 import { tidbBootstrapKeys } from './meta-keys.ts';
+import { firstPair } from './range-scans.ts';
 
 /** Every version of Shoal writes keys with this prefix when it first starts, and TiDB has none. */
 const SHOAL_RECORDS = prefixRange(keyOf('mshoal:'));
@@ -13,10 +14,5 @@ export async function hasTidbData(snapshot: Snapshot): Promise<boolean> {
 }
 
 export async function hasShoalData(snapshot: Snapshot): Promise<boolean> {
-  const scanner = snapshot.scan(SHOAL_RECORDS, {});
-  try {
-    return (await scanner.next(1)).length > 0;
-  } finally {
-    scanner.close();
-  }
+  return (await firstPair(snapshot, SHOAL_RECORDS)) !== undefined;
 }

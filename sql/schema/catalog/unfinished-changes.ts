@@ -13,11 +13,11 @@ import type { CatalogSnapshot } from './catalog-snapshot.ts';
 import { destroyAtOnce } from './discarded-ranges.ts';
 import { unfinishedCopies, unfinishedCopyKey } from './meta-keys.ts';
 import type { TableWait } from './metadata-locks.ts';
+import { scanLatest } from './range-scans.ts';
 
 const CHECK_MS = 60_000;
 /** If the table's lock is not available within this time, it is retried in the next round. */
 const WAIT_MS = 1_000;
-const PAGE = 64;
 
 interface CopyJson {
   /** The id of the shadow table. */
@@ -115,18 +115,9 @@ export class UnfinishedChanges {
   }
 
   async #copies(): Promise<readonly CopyJson[]> {
-    const { storage } = this.#home;
-    const scanner = storage.snapshot(await storage.currentTs()).scan(unfinishedCopies, {});
-    const copies: CopyJson[] = [];
-    try {
-      for (;;) {
-        const page = await scanner.next(PAGE);
-        if (page.length === 0) return copies;
-        for (const { value } of page) copies.push(JSON.parse(Buffer.from(value).toString()) as CopyJson);
-      }
-    } finally {
-      scanner.close();
-    }
+    return (await scanLatest(this.#home.storage, unfinishedCopies)).map(
+      ({ value }) => JSON.parse(Buffer.from(value).toString()) as CopyJson,
+    );
   }
 
   async close(): Promise<void> {

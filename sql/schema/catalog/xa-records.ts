@@ -13,11 +13,11 @@ import type { XaStatement } from '../../../parser/index.ts';
 import type { PreparedLocks, Reader, Storage, Transaction } from '../../../tikv-lite/index.ts';
 import type { XaNote } from './binlog-records.ts';
 import type { HeldTable } from './metadata-locks.ts';
+import { scanAll } from './range-scans.ts';
 
 const PREFIX = 'mshoal:xa:';
 const BUCKETS = 4096;
 export const FORMAT = 1;
-const PAGE = 256;
 
 export type Xid = NonNullable<XaStatement['xid']>;
 
@@ -87,15 +87,8 @@ export async function writeXaRecord(transaction: Transaction, xid: Xid, record: 
 
 /** Returns all records as of `ts`, by default as of now. */
 export async function readXaRecords(storage: Storage, ts?: Ts): Promise<readonly XaRecord[]> {
-  const scanner = storage.snapshot(ts ?? (await storage.currentTs())).scan(prefixRange(keyOf(PREFIX)), {});
-  const records: XaRecord[] = [];
-  try {
-    for (let page = await scanner.next(PAGE); page.length > 0; page = await scanner.next(PAGE))
-      for (const { value } of page) records.push(...decodeBucket(value));
-    return records;
-  } finally {
-    scanner.close();
-  }
+  const buckets = await scanAll(storage.snapshot(ts ?? (await storage.currentTs())), prefixRange(keyOf(PREFIX)));
+  return buckets.flatMap(({ value }) => decodeBucket(value));
 }
 
 /** Returns whether an XA transaction holds a table for which `conflicts` is true. */

@@ -6,8 +6,8 @@
 import { type Key, keyOf, keyToBytes, prefixRange, type ValueOrPromise } from '../../../base/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
 import { accountsVersionKey } from '../catalog/meta-keys.ts';
-import type { TransactionWriter } from '../catalog/metadata-transaction.ts';
-import { changeKeys } from '../catalog/metadata-transaction.ts';
+import { changeKeys, type TransactionWriter } from '../catalog/metadata-transaction.ts';
+import { pagesOf } from '../catalog/range-scans.ts';
 import { hostMatches, hostRank } from './host-pattern.ts';
 
 /** What an account stores for authentication, as mysql.user shows it. */
@@ -194,17 +194,13 @@ export class AccountStore {
     const reader = this.#storage.snapshot(await this.#storage.currentTs());
     const version = await reader.get(accountsVersionKey);
     const accounts = new Map<string, Account>();
-    const scanner = reader.scan(prefixRange(keyOf(PREFIX)), {});
-    for (;;) {
-      const page = await scanner.next(1000);
-      if (page.length === 0) break;
+    for await (const page of pagesOf(reader.scan(prefixRange(keyOf(PREFIX)), {}), 1000)) {
       for (const { key, value } of page) {
         const name = keyToBytes(key).toString('utf8').slice(PREFIX.length);
         accounts.set(name, JSON.parse(Buffer.from(value).toString('utf8')) as Account);
       }
       if (accounts.size > MAX_ACCOUNTS) break;
     }
-    scanner.close();
     this.#version = version === undefined ? '' : Buffer.from(version).toString('latin1');
     this.#index(accounts);
   }

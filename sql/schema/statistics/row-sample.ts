@@ -17,6 +17,7 @@ import {
   type YieldPoint,
 } from '../../../base/index.ts';
 import { PACKED_PAIRS, type Reader } from '../../../tikv-lite/index.ts';
+import { firstPage } from '../catalog/range-scans.ts';
 import { commonLength, distance, keyAlong } from './key-space.ts';
 import { keptRows, SAMPLE_BYTES, SpreadPages } from './spread-pages.ts';
 
@@ -97,11 +98,7 @@ async function readPage(
   await yieldPoint();
   const maxRows = mayBeLarge ? Math.min(FEW_ROWS, wantedRows) : wantedRows;
   const scanner = reader.scan({ start, end: range.end }, { limit: maxRows });
-  try {
-    return await scanner.next(maxRows);
-  } finally {
-    scanner.close();
-  }
+  return await firstPage(scanner, maxRows);
 }
 
 /* ------------------------------------------------------------------ large tables with non-integer keys */
@@ -213,8 +210,7 @@ class KeySpace {
     const head = await readPage(this.#sampling, range.start, LOOK_ROWS);
     const lookRows = mayBeLarge ? FEW_ROWS : LOOK_ROWS;
     const scanner = reader.scan(range, { reverse: true, limit: lookRows });
-    const tail = [...(await scanner.next(lookRows))].reverse();
-    scanner.close();
+    const tail = [...(await firstPage(scanner, lookRows))].reverse();
     this.tail = tail;
     const [first, last] = [head[0], tail.at(-1)];
     if (first === undefined || last === undefined) return;

@@ -20,6 +20,7 @@ import { TransactionError } from '../../../tikv-lite/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { collectedKey, tableCountKey, tableCounts } from '../catalog/meta-keys.ts';
 import { inTransaction } from '../catalog/metadata-transaction.ts';
+import { pagesOf } from '../catalog/range-scans.ts';
 import { collectTable } from './collect-table.ts';
 import { newCollectedCache } from './collected-cache.ts';
 import { CollectedEstimates } from './collected-estimates.ts';
@@ -62,7 +63,6 @@ const CLAIM_SECONDS = 300;
 /** Sample sizes. Background collections use the smaller one, because a larger sample would slow down writers. */
 const ANALYZED_ROWS = 30_000;
 const WATCHED_ROWS = 10_000;
-const PAGE = 256;
 
 export interface KeeperOptions {
   readonly env: Env;
@@ -398,22 +398,16 @@ export class StatisticsManager {
   async #readCounts(): Promise<void> {
     const { storage, statistics } = this.#options.catalog;
     const scanner = storage.snapshot(await storage.currentTs()).scan(tableCounts, {});
-    try {
-      for (;;) {
-        const page = await scanner.next(PAGE);
-        if (page.length === 0) return;
-        for (const { value } of page) {
-          const { value: count, wasRepaired } = validateCount(decodeCount(value));
-          if (wasRepaired) this.#suspects.add(count.table);
-          this.#counts.set(count.table, count);
-          statistics.load(count.table, count.rows, count.changed);
-          if (count.collected <= (this.#collected.get(count.identity)?.collected ?? 0)) continue;
-          this.#collected.set(count.identity, count);
-          this.#cache.delete(count.identity);
-        }
+    for await (const page of pagesOf(scanner)) {
+      for (const { value } of page) {
+        const { value: count, wasRepaired } = validateCount(decodeCount(value));
+        if (wasRepaired) this.#suspects.add(count.table);
+        this.#counts.set(count.table, count);
+        statistics.load(count.table, count.rows, count.changed);
+        if (count.collected <= (this.#collected.get(count.identity)?.collected ?? 0)) continue;
+        this.#collected.set(count.identity, count);
+        this.#cache.delete(count.identity);
       }
-    } finally {
-      scanner.close();
     }
   }
 

@@ -16,6 +16,7 @@ import {
   type TimeZone,
 } from '../../../engine/index.ts';
 import type { Reader } from '../../../tikv-lite/index.ts';
+import { firstPage } from '../catalog/range-scans.ts';
 import { tableCodec } from './table-codec.ts';
 
 export interface CheckHost {
@@ -156,13 +157,9 @@ export async function eachPair(
   for (let start: Key | undefined = range.start; start !== undefined; ) {
     const scanner = reader.scan({ start, end: range.end }, { limit: PAGE_ROWS });
     let last: Key | undefined;
-    try {
-      for (const { key, value } of await scanner.next(PAGE_ROWS)) {
-        visit(key, value);
-        last = key;
-      }
-    } finally {
-      scanner.close();
+    for (const { key, value } of await firstPage(scanner, PAGE_ROWS)) {
+      visit(key, value);
+      last = key;
     }
     start = last === undefined ? undefined : nextKey(last);
     await yieldPoint();

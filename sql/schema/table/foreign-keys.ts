@@ -5,21 +5,21 @@
  * has neither kind of lock, so there the commit checks that the parent still exists, and that no child has been added.
  */
 
-import type { KvPair } from '../../../base/index.ts';
 import {
   defined,
   type Key,
   type KeyRange,
+  type KvPair,
   nextKey,
   prefixRange,
   type Ts,
   type ValueOrPromise,
 } from '../../../base/index.ts';
-import type { Handle } from '../../../engine/index.ts';
 import {
   type Datum,
   encodeHandleValues,
   type ForeignKeyInfo,
+  type Handle,
   type IndexInfo,
   isOrderedIndex,
   type SqlError,
@@ -27,6 +27,7 @@ import {
   type TableInfo,
 } from '../../../engine/index.ts';
 import type { CatalogSnapshot, ReferencingKey } from '../catalog/catalog-snapshot.ts';
+import { firstPair } from '../catalog/range-scans.ts';
 import { LockingReader } from './locking-reader.ts';
 import { isSameValue, type StoredRow } from './stored-row.ts';
 import { tableCodec } from './table-codec.ts';
@@ -317,12 +318,7 @@ async function requireParent(session: WriteSession, search: RowSearch): Promise<
     }
     if ((await reader.get(record)) !== undefined) key = record;
   } else {
-    const scanner = reader.scan(prefixRange(path.prefix), { limit: 1 });
-    try {
-      key = (await scanner.next(1))[0]?.key;
-    } finally {
-      scanner.close();
-    }
+    key = (await firstPair(reader, prefixRange(path.prefix)))?.key;
   }
   if (key !== undefined) references.requireParent(key, reader.view.ts);
   return key !== undefined;

@@ -17,6 +17,7 @@ import type { Catalog } from '../catalog/catalog.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
 import { encodeCounter, parseCounter, parseMark, wholeId } from '../catalog/id-allocator.ts';
 import { autoIncrementKey, openCounterKey, openCounters } from '../catalog/meta-keys.ts';
+import { firstPage, firstPair } from '../catalog/range-scans.ts';
 import { readXaRecords } from '../catalog/xa-records.ts';
 import { tableCodec } from './table-codec.ts';
 
@@ -46,8 +47,7 @@ export async function resumeIds(catalog: Catalog, clock: Clock): Promise<void> {
   const transaction = storage.begin(ts, options);
   try {
     const scanner = transaction.scan(openCounters, {});
-    const open = await scanner.next(PAGE);
-    scanner.close();
+    const open = await firstPage(scanner, PAGE);
     const tables = open.length === 0 ? undefined : countedTables(catalog.snapshot());
     // The rows of prepared XA transactions are invisible, so the largest id in their tables is unknown.
     const prepared = open.length === 0 ? [] : await readXaRecords(storage, ts);
@@ -106,9 +106,7 @@ async function largestId(reader: Reader, table: TableInfo, { offset }: ColumnInf
   const ranges = isClustered ? recordRanges(table) : indexRanges(table, index.id);
   let largest: Datum | undefined;
   for (const range of ranges) {
-    const scanner = reader.scan(range, { reverse: index.columns[0]?.descending !== true, limit: 1 });
-    const [pair] = await scanner.next(1);
-    scanner.close();
+    const pair = await firstPair(reader, range, index.columns[0]?.descending !== true);
     if (pair === undefined) continue;
     const [value] = isClustered
       ? codec.decoder([offset]).decode(codec.handleOf(pair.key), pair.value, zone)

@@ -3,6 +3,7 @@
 import { isPromise, type KeyRange, type KvPair, type ValueOrPromise } from '../../../base/index.ts';
 import { type EvaluationContext, recordRange, recordRanges, type TableInfo } from '../../../engine/index.ts';
 import { type Reader, type Scanner, type Storage, TransactionError } from '../../../tikv-lite/index.ts';
+import { firstPair } from '../catalog/range-scans.ts';
 
 type ScanOptions = Parameters<Reader['scan']>[1];
 
@@ -100,12 +101,7 @@ class RangesScanner implements Scanner {
 }
 
 export async function isEmptyRange(reader: Reader, range: KeyRange): Promise<boolean> {
-  const scanner = reader.scan(range, { limit: 1 });
-  try {
-    return (await scanner.next(1)).length === 0;
-  } finally {
-    scanner.close();
-  }
+  return (await firstPair(reader, range)) === undefined;
 }
 
 /** Initializes the store's row count for an empty table, so that even the first COUNT(*) needs no scan. */

@@ -10,8 +10,8 @@ import type { Transaction } from '../../../tikv-lite/index.ts';
 import { CHANNEL_FORMAT } from '../../schema/catalog/binlog-records.ts';
 import { hasReplicatedJob } from '../../schema/catalog/job-list.ts';
 import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
+import { scanAll } from '../../schema/catalog/range-scans.ts';
 import { movedTo } from '../../schema/catalog/replica-progress.ts';
-import { scanAll } from '../../schema/catalog/schema-loader.ts';
 import {
   decodeRecord,
   editChannel,

@@ -7,6 +7,7 @@ import { type Key, keyOf, prefixRange, type Ts } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { Reader, Storage } from '../../../tikv-lite/index.ts';
 import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
+import { scanAll } from '../../schema/catalog/range-scans.ts';
 import { MAX_GLOBAL_BINDINGS, MAX_SESSION_BINDINGS } from './limits.ts';
 import { type BindingSet, NO_BINDINGS, type PlanBinding } from './plan-binding.ts';
 
@@ -14,7 +15,6 @@ export const FORMAT = 1;
 
 const RECORD_PREFIX = 'mshoal:binding:record:';
 const VERSION_KEY: Key = keyOf('mshoal:binding:version');
-const PAGE = 256;
 
 /** Receives the current binding, and returns the new one, or undefined to drop it. It may be called several times. */
 export type BindingEdit = (binding: PlanBinding | undefined) => PlanBinding | undefined;
@@ -97,16 +97,10 @@ function textOf(value: Uint8Array | undefined): string {
 /** Records of a later format are skipped. They appear only while a cluster is being upgraded. */
 async function readBindings(reader: Pick<Reader, 'scan'>): Promise<Map<string, PlanBinding>> {
   const bindings = new Map<string, PlanBinding>();
-  const scanner = reader.scan(prefixRange(keyOf(RECORD_PREFIX)), {});
-  try {
-    for (let page = await scanner.next(PAGE); page.length > 0; page = await scanner.next(PAGE)) {
-      for (const { value } of page) {
-        const { format, binding } = JSON.parse(textOf(value)) as { format: number; binding: PlanBinding };
-        if (format === FORMAT) bindings.set(binding.digest, binding);
-      }
-    }
-  } finally {
-    scanner.close();
+  for (const { value } of await scanAll(reader, prefixRange(keyOf(RECORD_PREFIX)))) {
+    const { format, binding } = JSON.parse(textOf(value)) as { format: number; binding: PlanBinding };
+    if (format === FORMAT) bindings.set(binding.digest, binding);
   }
+
   return bindings;
 }

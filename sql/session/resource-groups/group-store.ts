@@ -4,6 +4,7 @@ import { type Key, keyOf, prefixRange } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
 import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
+import { scanAll } from '../../schema/catalog/range-scans.ts';
 import { MAX_RESOURCE_GROUPS, MAX_RUNAWAY_WATCHES } from './limits.ts';
 import {
   DEFAULT_GROUP,
@@ -154,13 +155,10 @@ export class GroupStore {
     const all = new Map<string, T>();
     await inTransaction(this.#storage, async (transaction) => {
       all.clear();
-      const scanner = transaction.scan(prefixRange(keyOf(DEMAND_PREFIX)), {});
-      for (let page = await scanner.next(1000); page.length > 0; page = await scanner.next(1000)) {
-        for (const { key, value } of page) {
-          all.set(key.slice(DEMAND_PREFIX.length), JSON.parse(Buffer.from(value).toString('utf8')) as T);
-        }
+      for (const { key, value } of await scanAll(transaction, prefixRange(keyOf(DEMAND_PREFIX)))) {
+        all.set(key.slice(DEMAND_PREFIX.length), JSON.parse(Buffer.from(value).toString('utf8')) as T);
       }
-      scanner.close();
+
       all.set(gateway, demand);
       transaction.put(keyOf(DEMAND_PREFIX + gateway), Buffer.from(JSON.stringify(demand)));
     });

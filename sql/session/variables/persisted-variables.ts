@@ -4,11 +4,11 @@ import { type Key, keyOf, prefixRange } from '../../../base/index.ts';
 import { canonicalInt, type Datum } from '../../../engine/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
 import { changeKeys } from '../../schema/catalog/metadata-transaction.ts';
+import { scanLatest } from '../../schema/catalog/range-scans.ts';
 import { findVariable, type VariableDefinition } from './variable-definition.ts';
 import type { GlobalVariables } from './variable-store.ts';
 
 const PREFIX = 'mshoal:variable:';
-const PAGE = 1000;
 
 function keyFor(name: string): Key {
   return keyOf(`${PREFIX}${name}`);
@@ -44,19 +44,14 @@ export class PersistedVariables {
 
   /** Reloads the values after another server has changed them. */
   async reload(globals: GlobalVariables): Promise<void> {
-    const storage = this.#storage;
     this.#values.clear();
-    const scanner = storage.snapshot(await storage.currentTs()).scan(prefixRange(keyOf(PREFIX)), {});
-    for (let page = await scanner.next(PAGE); page.length > 0; page = await scanner.next(PAGE)) {
-      for (const { key, value } of page) {
-        const definition = findVariable(key.slice(PREFIX.length));
-        if (definition === undefined) continue;
-        const decoded = variableOfText(definition, Buffer.from(value).toString('utf8'));
-        this.#values.set(definition.name, decoded);
-        if (!definition.readOnly) globals.set(definition, decoded);
-      }
+    for (const { key, value } of await scanLatest(this.#storage, prefixRange(keyOf(PREFIX)))) {
+      const definition = findVariable(key.slice(PREFIX.length));
+      if (definition === undefined) continue;
+      const decoded = variableOfText(definition, Buffer.from(value).toString('utf8'));
+      this.#values.set(definition.name, decoded);
+      if (!definition.readOnly) globals.set(definition, decoded);
     }
-    scanner.close();
   }
 
   all(): ReadonlyMap<string, Datum> {

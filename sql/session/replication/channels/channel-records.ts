@@ -7,8 +7,8 @@ import { type Key, type KeyRange, keyOf, prefixRange, type ValueOrPromise } from
 import type { Reader, Storage, Transaction } from '../../../../tikv-lite/index.ts';
 import { type JobLease, newEpoch } from '../../../schema/catalog/job-lease.ts';
 import { inTransaction } from '../../../schema/catalog/metadata-transaction.ts';
+import { scanAll } from '../../../schema/catalog/range-scans.ts';
 import { decodeProgress, progressKey, putProgress, readProgress } from '../../../schema/catalog/replica-progress.ts';
-import { scanAll } from '../../../schema/catalog/schema-loader.ts';
 import type { LogPosition } from '../../../statement/binary-log.ts';
 import type { ReplicaProgress } from '../../../statement/replica-progress.ts';
 import type { FilterRules } from './replication-filter.ts';
