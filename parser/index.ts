@@ -19,9 +19,9 @@ export {
   parse,
   parseExpression,
   parseMeasured,
+  placeholderOffsets,
   StatementText,
 } from './parse.ts';
-export { placeholderOffsets } from './placeholder-offsets.ts';
 export { PLACEMENT_COUNTS, PLACEMENT_TEXTS } from './placement-names.ts';
 export type { PlainValue } from './plain-rows.ts';
 export { groupByText, printExpression, printQuery, printStatement } from './print.ts';
@@ -47,3 +47,4 @@ export { statementSource, withDecidedComments, withoutVersionedComments } from '
 export { nestingTooDeep } from './syntax-error.ts';
 export { plainQuery, plainSelect, queryOf } from './synthetic-query.ts';
 export { withoutSecrets } from './url-secrets.ts';
+export { nodesOfKind, treeNodes } from './walk.ts';

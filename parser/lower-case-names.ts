@@ -5,6 +5,7 @@ import { tokenize } from './lexer.ts';
 import { decodeSource, sourceOf } from './source.ts';
 import type { ParserMode } from './sql-mode.ts';
 import { StatementParser } from './statement-parser.ts';
+import { treeNodes } from './walk.ts';
 
 type Node = Readonly<Record<string, unknown>>;
 
@@ -31,13 +32,7 @@ export function withLowerCaseTableNames(text: Buffer, mode: ParserMode): Buffer 
 
 function tableNamesIn(statement: object): Set<unknown> {
   const names = new Set<unknown>();
-  const pending: unknown[] = [statement];
-  while (pending.length > 0) {
-    const node = pending.pop();
-    if (typeof node !== 'object' || node === null || node instanceof Uint8Array) continue;
-    for (const name of ownNames(node as Node)) names.add(name);
-    for (const child of Object.values(node)) pending.push(child);
-  }
+  for (const node of treeNodes(statement)) for (const name of ownNames(node as Node)) names.add(name);
   // A stored program is named like a table, but keeps the case of its name.
   const { kind, name } = statement as Node;
   if (String(kind).endsWith('-program')) names.delete((name as Node)['name']);

@@ -118,3 +118,9 @@ function expectNothing(source: string, from: number, options: ParseOptions): voi
   if (tokens.types[0] !== TOKEN.end) throw syntaxError(source, tokens.starts[0]!);
   parseNothing(source, from, tokens.statementEnd);
 }
+
+/** Returns the byte offsets of the `?` placeholders in the UTF-8 text, in ascending order. */
+export function placeholderOffsets(text: Uint8Array | string, mode: ParserMode = DEFAULT_PARSER_MODE): number[] {
+  const { types, starts } = tokenize(sourceOf(text), 0, mode);
+  return starts.filter((_, i) => types[i] === TOKEN.parameter);
+}

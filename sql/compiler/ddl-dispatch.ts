@@ -4,15 +4,7 @@
  */
 
 import { sqlErrors } from '../../engine/index.ts';
-import {
-  type BaseTable,
-  type CreateTable,
-  type CreateTableLike,
-  type DropTable,
-  quoteIdentifier,
-  statementSource,
-  type TableName,
-} from '../../parser/index.ts';
+import { type DropTable, nodesOfKind, quoteIdentifier, statementSource, type TableName } from '../../parser/index.ts';
 import { reportIgnoredClauses } from '../execution/ddl/compatibility/ignored-clauses.ts';
 import type { FilledTable, RowCopier } from '../execution/ddl/create-table-select.ts';
 import { type DdlContext, databaseFor, qualify } from '../execution/ddl/ddl-context.ts';
@@ -126,19 +118,12 @@ function recorded(
 }
 
 /** Returns whether a new table is created from one of the session's temporary tables. */
-function usesOwnTables(node: unknown, { temporary, definition }: DdlDispatchOptions): boolean {
+function usesOwnTables(node: SchemaChange, { temporary, definition }: DdlDispatchOptions): boolean {
   if (temporary === undefined) return false;
   const isOwn = ({ schema, name }: TableName): boolean =>
     temporary.has(schema?.name ?? definition.statement.currentDatabase() ?? '', name.name);
-  const visit = (part: unknown): boolean => {
-    if (typeof part !== 'object' || part === null || part instanceof Uint8Array) return false;
-    const { kind } = part as { readonly kind?: unknown };
-    if (kind === 'table' && isOwn((part as BaseTable).table)) return true;
-    return Object.values(part).some(visit);
-  };
-  const { kind } = node as SchemaChange;
-  if (kind === 'create-table-like') return isOwn((node as CreateTableLike).like);
-  return kind === 'create-table' && visit((node as CreateTable).as);
+  if (node.kind === 'create-table-like') return isOwn(node.like);
+  return node.kind === 'create-table' && nodesOfKind(node.as, 'table').some(({ table }) => isOwn(table));
 }
 
 /**

@@ -10,11 +10,11 @@ import {
   type Statement,
   type StringLiteral,
   statementSource,
+  treeNodes,
   withDecidedComments,
   withLowerCaseTableNames,
 } from '../../../parser/index.ts';
 import { withMysqlMeaning } from '../../execution/ddl/compatibility/mysql-meaning.ts';
-import { nodesOf } from '../../planning/binder/ast-walk.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
 import { textOptions } from '../../session/state/client-text.ts';
 import type { SourceDefaults, SourceStatement } from '../../statement/source-stream.ts';
@@ -61,7 +61,7 @@ export function inOwnDialect(given: Buffer, dialect: Dialect): LoggedStatement {
 
 /** Versions before 0.9.0 logged U+FFFD for the bytes of a literal that are not UTF-8. The log has no other trace of them. */
 function warnOfLostBytes(statement: Statement, { database, warn }: Dialect): void {
-  const isDamaged = [...nodesOf(statement)].some((node) => {
+  const isDamaged = [...treeNodes(statement)].some((node) => {
     const { kind, charset = 'utf8', value } = node as StringLiteral;
     return kind === 'string' && !charset.startsWith('utf8') && value.includes('\ufffd');
   });

@@ -1,31 +1,18 @@
 /** Finds the table expressions that depend on a column, and so prevent it from being dropped or renamed. */
 
 import { type ColumnInfo, sqlErrors, type TableInfo } from '../../../engine/index.ts';
-import { type Expression, parseExpression } from '../../../parser/index.ts';
+import { type Expression, nodesOfKind, parseExpression } from '../../../parser/index.ts';
 
 /** Returns the lower-case names of the columns that an expression references. */
 export function columnsOf(expression: Expression): ReadonlySet<string> {
   const names = new Set<string>();
-  collect(expression, names);
+  for (const { name } of nodesOfKind(expression, 'column')) names.add(name.name.toLowerCase());
   return names;
 }
 
 /** Like `columnsOf`, for an expression stored as SQL text. */
 export function columnsOfText(text: string): ReadonlySet<string> {
   return columnsOf(parseExpression(text));
-}
-
-function collect(value: unknown, into: Set<string>): void {
-  if (Array.isArray(value)) {
-    for (const item of value) collect(item, into);
-    return;
-  }
-  if (value === null || typeof value !== 'object' || value instanceof Uint8Array) return;
-  if ('kind' in value && value.kind === 'column' && 'name' in value) {
-    into.add((value.name as { readonly name: string }).name.toLowerCase());
-    return;
-  }
-  for (const item of Object.values(value)) collect(item, into);
 }
 
 /**

@@ -4,7 +4,13 @@
  */
 
 import { type ColumnInfo, functionTraits, type SqlError, sqlErrors } from '../../../engine/index.ts';
-import { type Expression, type FunctionCall, quoteIdentifier, type WindowFunction } from '../../../parser/index.ts';
+import {
+  type Expression,
+  type FunctionCall,
+  quoteIdentifier,
+  treeNodes,
+  type WindowFunction,
+} from '../../../parser/index.ts';
 import { isCondition } from '../../planning/binder/expression-text.ts';
 import { isStoredCall } from '../../planning/binder/stored-calls.ts';
 import { columnsOf } from './column-dependents.ts';
@@ -83,13 +89,9 @@ export function checkExpression(owner: ExpressionOwner, expression: Expression, 
   for (const name of columnsOf(expression)) checkColumn(owner, errors, name, columns);
 }
 
-function checkParts(owner: ExpressionOwner, errors: OwnerErrors, value: unknown): void {
-  if (Array.isArray(value)) {
-    for (const item of value) checkParts(owner, errors, item);
-    return;
-  }
-  if (value === null || typeof value !== 'object' || value instanceof Uint8Array) return;
-  if ('kind' in value && typeof value.kind === 'string') {
+function checkParts(owner: ExpressionOwner, errors: OwnerErrors, tree: unknown): void {
+  for (const value of treeNodes(tree)) {
+    if (typeof value.kind !== 'string') continue;
     if (QUERIES.has(value.kind)) throw errors.query();
     if (VARIABLES.has(value.kind)) throw errors.variable();
     if (value.kind === 'aggregate') throw sqlErrors.invalidGroupFuncUse();
@@ -102,7 +104,6 @@ function checkParts(owner: ExpressionOwner, errors: OwnerErrors, value: unknown)
       if (use === 'refused' || (use === 'defaults only' && owner.kind !== 'default')) throw errors.namedFunction(name);
     }
   }
-  for (const item of Object.values(value)) checkParts(owner, errors, item);
 }
 
 function checkColumn(owner: ExpressionOwner, errors: OwnerErrors, name: string, columns: readonly ColumnInfo[]): void {

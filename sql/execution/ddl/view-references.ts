@@ -1,7 +1,7 @@
 /** Finds the tables and columns that a view references, and checks that they still exist. */
 
 import type { TableInfo } from '../../../engine/index.ts';
-import { parse } from '../../../parser/index.ts';
+import { nodesOfKind, parse, type QueryExpression, treeNodes } from '../../../parser/index.ts';
 import { viewDatabase } from '../../planning/binder/bind-view.ts';
 import type { QualifiedName } from './ddl-context.ts';
 
@@ -73,25 +73,14 @@ export function isViewValid(view: TableInfo, database: string, table: FindTable,
 }
 
 function collectReferences(select: string): References {
-  const tables: { schema: string | undefined; name: string }[] = [];
-  const columns: { schema: string; table: string; name: string }[] = [];
-  const ctes = new Set<string>();
-  const visit = (value: unknown): void => {
-    if (value === null || typeof value !== 'object' || value instanceof Uint8Array) return;
-    const node = value as Partial<Record<string, unknown>>;
-    const name = (part: unknown): string | undefined => (part as { readonly name: string } | undefined)?.name;
-    if (node['kind'] === 'table') {
-      const named = node['table'] as { readonly schema: unknown; readonly name: unknown };
-      tables.push({ schema: name(named.schema), name: name(named.name) ?? '' });
-    } else if (node['kind'] === 'column') {
-      const [schema, table] = [name(node['schema']), name(node['table'])];
-      if (schema !== undefined && table !== undefined) columns.push({ schema, table, name: name(node['name']) ?? '' });
-    } else if ('recursive' in node && Array.isArray(node['tables'])) {
-      for (const table of node['tables'] as { readonly name: unknown }[])
-        ctes.add((name(table.name) ?? '').toLowerCase());
-    }
-    for (const item of Object.values(value)) visit(item);
-  };
-  visit(parse(select, {}));
-  return { tables, columns, ctes };
+  const query = parse(select, {});
+  const tables = nodesOfKind(query, 'table').map(({ table }) => ({
+    schema: table.schema?.name,
+    name: table.name.name,
+  }));
+  const columns = nodesOfKind(query, 'column').flatMap(({ schema, table, name }) =>
+    schema === undefined || table === undefined ? [] : { schema: schema.name, table: table.name, name: name.name },
+  );
+  const ctes = [...treeNodes(query)].flatMap((node) => (node as QueryExpression).with?.tables ?? []);
+  return { tables, columns, ctes: new Set(ctes.map(({ name }) => name.name.toLowerCase())) };
 }

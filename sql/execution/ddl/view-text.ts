@@ -4,17 +4,19 @@
  */
 
 import { type ColumnInfo, sqlErrors } from '../../../engine/index.ts';
-import type {
-  ColumnReference,
-  Expression,
-  OrderItem,
-  QueryBody,
-  QueryExpression,
-  Select,
-  SelectItem,
-  TableReference,
+import {
+  type ColumnReference,
+  type Expression,
+  groupByText,
+  isSameUnion,
+  type OrderItem,
+  type QueryBody,
+  type QueryExpression,
+  quoteIdentifier,
+  type Select,
+  type SelectItem,
+  type TableReference,
 } from '../../../parser/index.ts';
-import { groupByText, isSameUnion, quoteIdentifier } from '../../../parser/index.ts';
 import { containsNode } from '../../planning/binder/ast-walk.ts';
 import type { PlanEnvironment } from '../../planning/binder/bind-context.ts';
 import { ExpressionText } from '../../planning/binder/expression-text.ts';
@@ -297,7 +299,7 @@ function columnList(names: readonly string[]): string {
 /** Throws 1350 or 1351 for clauses and variables that are not allowed in a view. */
 export function checkViewQuery(query: QueryExpression): void {
   if (query.into !== undefined) throw sqlErrors.viewSelectClause('INTO');
-  checkNode(query);
+  if (containsNode(query, ({ kind }) => VARIABLES.has(String(kind)))) throw sqlErrors.viewSelectVariable();
 }
 
 const VARIABLES: ReadonlySet<string> = new Set<Expression['kind']>([
@@ -306,9 +308,3 @@ const VARIABLES: ReadonlySet<string> = new Set<Expression['kind']>([
   'variable-assignment',
   'parameter',
 ]);
-
-function checkNode(value: unknown): void {
-  if (value === null || typeof value !== 'object' || value instanceof Uint8Array) return;
-  if ('kind' in value && VARIABLES.has(String(value.kind))) throw sqlErrors.viewSelectVariable();
-  for (const item of Object.values(value)) checkNode(item);
-}

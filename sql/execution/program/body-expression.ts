@@ -16,7 +16,7 @@ import {
   type TypedValue,
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
-import { queryOf } from '../../../parser/index.ts';
+import { queryOf, treeNodes } from '../../../parser/index.ts';
 import { ExpressionBinder } from '../../planning/binder/bind-expression.ts';
 import { newBlock } from '../../planning/binder/block.ts';
 import { newBindContext } from '../../planning/binder/prepare-query.ts';
@@ -41,10 +41,9 @@ interface Found {
   readonly userVariables: string[];
 }
 
-function look(node: unknown, found: Found): void {
-  if (node === null || typeof node !== 'object' || node instanceof Uint8Array) return;
-  const { kind } = node as { readonly kind?: string };
-  if (kind !== undefined) {
+function look(tree: unknown, found: Found): void {
+  for (const node of treeNodes(tree)) {
+    const kind = String(node.kind);
     if (QUERIES.has(kind)) found.needsQuery = true;
     if (kind === 'system-variable') found.readsSystemVariables = true;
     if (kind === 'user-variable') found.userVariables.push((node as ast.UserVariable).name);
@@ -53,7 +52,6 @@ function look(node: unknown, found: Found): void {
       if (isStoredCall(call) || functionTraits(call.name).waits) found.needsQuery = true;
     }
   }
-  for (const child of Object.values(node)) look(child, found);
 }
 
 type RowFunction = ReturnType<typeof compileExpression>['evaluateRow'];

@@ -1,16 +1,16 @@
 /** Checks which statements are allowed in a stored program. As in MySQL, others are rejected at CREATE time. */
 
 import { sqlErrors } from '../../../engine/index.ts';
-import type { Limit, Statement } from '../../../parser/index.ts';
+import { type Limit, type Statement, treeNodes } from '../../../parser/index.ts';
 import { checkAllowedInFunction, traitsOf } from '../../statement/traits.ts';
 import type { ProgramType } from './body-compiler.ts';
 import { type Names, variableOf } from './variable-names.ts';
 
 /** Verifies that the variables in LIMIT clauses are declared and are integers. Throws 1327 or 1691. */
 export function checkLimits(names: Names, tree: unknown): void {
-  if (tree === null || typeof tree !== 'object' || tree instanceof Uint8Array) return;
-  const { kind, limit } = tree as { readonly kind?: string; readonly limit?: Limit | undefined };
-  if (limit !== undefined && (kind === 'query' || kind === 'update' || kind === 'delete')) {
+  for (const node of treeNodes(tree)) {
+    const { kind, limit } = node as { readonly kind?: string; readonly limit?: Limit | undefined };
+    if (limit === undefined || (kind !== 'query' && kind !== 'update' && kind !== 'delete')) continue;
     for (const value of [limit.offset, limit.count]) {
       if (value?.kind !== 'column') continue;
       const variable = variableOf(names, value);
@@ -18,7 +18,6 @@ export function checkLimits(names: Names, tree: unknown): void {
       if (variable.type.class !== 'int') throw sqlErrors.wrongSpVarInLimit();
     }
   }
-  for (const child of Object.values(tree)) checkLimits(names, child);
 }
 
 /** Throws 1303, 1314, 1336, 1415 and 1422. */

@@ -62,14 +62,3 @@ export function assignedVariables(statement: object | undefined): Set<string> {
   });
   return names;
 }
-
-/** Yields every node of a syntax tree. */
-export function* nodesOf(root: unknown): Generator<{ readonly kind?: unknown }> {
-  const pending = [root];
-  while (pending.length > 0) {
-    const node = pending.pop();
-    if (typeof node !== 'object' || node === null || node instanceof Uint8Array) continue;
-    yield node;
-    for (const child of Object.values(node)) pending.push(child);
-  }
-}

@@ -5,14 +5,15 @@
  */
 
 import type { TableInfo } from '../../../engine/index.ts';
-import type {
-  BaseTable,
-  ColumnReference,
-  Delete,
-  Identifier,
-  Insert,
-  TableName,
-  Update,
+import {
+  type BaseTable,
+  type ColumnReference,
+  type Delete,
+  type Identifier,
+  type Insert,
+  nodesOfKind,
+  type TableName,
+  type Update,
 } from '../../../parser/index.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
 import type { ProgramInfo, ProgramKind } from '../../statement/program-info.ts';
@@ -103,11 +104,7 @@ class LockedTables {
 type Call = { readonly procedure: TableName } | { readonly schema: Identifier | undefined; readonly name: string };
 
 function baseTables(node: unknown): BaseTable[] {
-  if (typeof node !== 'object' || node === null) return [];
-  const { kind } = node as { readonly kind?: unknown };
-  if (kind === 'table') return [node as BaseTable];
-  if (kind === 'derived' || kind === 'query') return [];
-  return Object.values(node).flatMap(baseTables);
+  return nodesOfKind(node, 'table', ({ kind }) => kind !== 'table' && kind !== 'derived' && kind !== 'query');
 }
 
 function isNamed({ table, alias }: BaseTable, name: Identifier): boolean {

@@ -5,13 +5,12 @@
 
 import { sqlErrors } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
+import { nodesOfKind } from '../../../parser/index.ts';
 import { hasAggregate } from './ast-walk.ts';
 
 /** Counts the references to the table in an AST. */
 export function mentionsOf(node: unknown, name: string): number {
-  if (node === null || typeof node !== 'object' || node instanceof Uint8Array) return 0;
-  const isIt = 'kind' in node && node.kind === 'table' && 'table' in node && isNamed(node as ast.BaseTable, name);
-  return Object.values(node).reduce((count: number, item) => count + mentionsOf(item, name), isIt ? 1 : 0);
+  return nodesOfKind(node, 'table').filter((table) => isNamed(table, name)).length;
 }
 
 function isNamed({ table }: ast.BaseTable, name: string): boolean {

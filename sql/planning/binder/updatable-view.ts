@@ -7,6 +7,7 @@ import {
   type Select,
   type TableName,
   type TableReference,
+  treeNodes,
 } from '../../../parser/index.ts';
 
 /** The maximum nesting depth of views. */
@@ -64,8 +65,6 @@ export function tablesIn(references: readonly TableReference[]): readonly TableN
 
 /** Returns whether the expression has an aggregate or window function outside its subqueries. */
 function combinesRows(value: unknown): boolean {
-  if (value === null || typeof value !== 'object' || value instanceof Uint8Array) return false;
-  if ('kind' in value && value.kind === 'query') return false;
-  if ('kind' in value && (value.kind === 'aggregate' || value.kind === 'window-function')) return true;
-  return Object.values(value).some(combinesRows);
+  const own = [...treeNodes(value, ({ kind }) => kind !== 'query')];
+  return own.some(({ kind }) => kind === 'aggregate' || kind === 'window-function');
 }

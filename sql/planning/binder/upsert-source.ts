@@ -5,6 +5,7 @@
 
 import type { FieldType } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
+import { nodesOfKind } from '../../../parser/index.ts';
 import { displayName, FromScope, type Relation, type ScopeColumn } from './scope.ts';
 
 export interface UpsertSource {
@@ -43,21 +44,12 @@ function isGrouped({ groupBy, items }: ast.Select): boolean {
 }
 
 function hasAggregate(node: unknown): boolean {
-  if (Array.isArray(node)) return node.some(hasAggregate);
-  if (node === null || typeof node !== 'object' || node instanceof Uint8Array) return false;
-  const kind = 'kind' in node ? node.kind : undefined;
-  if (kind === 'aggregate' && (node as ast.AggregateFunction).over === undefined) return true;
-  return kind !== 'query' && Object.values(node).some(hasAggregate);
+  return nodesOfKind(node, 'aggregate', ({ kind }) => kind !== 'query').some(({ over }) => over === undefined);
 }
 
 /** Returns the column references of an expression, excluding those in subqueries. */
 function referencesOf(node: unknown): ast.ColumnReference[] {
-  if (Array.isArray(node)) return node.flatMap(referencesOf);
-  if (node === null || typeof node !== 'object' || node instanceof Uint8Array) return [];
-  const kind = 'kind' in node ? node.kind : undefined;
-  if (kind === 'column') return [node as ast.ColumnReference];
-  if (kind === 'query' || kind === 'inserted-value' || kind === 'default') return [];
-  return Object.values(node).flatMap(referencesOf);
+  return nodesOfKind(node, 'column', ({ kind }) => kind !== 'query' && kind !== 'inserted-value' && kind !== 'default');
 }
 
 /** Returns the scope of the appended columns, with uids starting at `base`. */

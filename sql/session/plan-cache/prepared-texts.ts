@@ -11,7 +11,13 @@
 
 import { registerHeapCache } from '../../../base/index.ts';
 import type { FieldType } from '../../../engine/index.ts';
-import { type MeasuredStatement, type ParseOptions, parseMeasured, type Statement } from '../../../parser/index.ts';
+import {
+  type MeasuredStatement,
+  nodesOfKind,
+  type ParseOptions,
+  parseMeasured,
+  type Statement,
+} from '../../../parser/index.ts';
 import type { ResultColumn } from '../../statement/result.ts';
 import type { ExecutablePlan } from '../../statement/statement-context.ts';
 import { MAX_CLOSED_TEXTS, MAX_SHARED_TEXT_BYTES } from './limits.ts';
@@ -192,13 +198,5 @@ export class PreparedText {
 
 /** The number of `?` in a statement: one more than the largest index. */
 export function countParameters(statement: Statement): number {
-  let count = 0;
-  const pending: unknown[] = [statement];
-  while (pending.length > 0) {
-    const node = pending.pop();
-    if (typeof node !== 'object' || node === null || node instanceof Uint8Array) continue;
-    if ('kind' in node && node.kind === 'parameter' && 'index' in node) count = Math.max(count, Number(node.index) + 1);
-    else for (const child of Object.values(node)) if (typeof child === 'object') pending.push(child);
-  }
-  return count;
+  return nodesOfKind(statement, 'parameter').reduce((count, { index }) => Math.max(count, index + 1), 0);
 }

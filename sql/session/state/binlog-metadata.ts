@@ -4,7 +4,13 @@
  */
 
 import { findCharset, findCollation, textFunction } from '../../../engine/index.ts';
-import { type Expression, type ParameterMarker, quoteLoggedString, type Statement } from '../../../parser/index.ts';
+import {
+  type Expression,
+  nodesOfKind,
+  type ParameterMarker,
+  quoteLoggedString,
+  type Statement,
+} from '../../../parser/index.ts';
 import type { BoundParameter } from '../../protocol/mysql/session-port.ts';
 import { EXACT_FORMAT, PROGRAM_FORMAT, WRITES_FORMAT } from '../../schema/catalog/binlog-records.ts';
 import { CLIENT_COLLATION, type SessionKinds, type SessionSettings } from '../../schema/catalog/interned-settings.ts';
@@ -140,13 +146,5 @@ function literalText({ value, type }: BoundParameter): string {
 
 /** Returns the placeholders in source order. */
 export function placeholdersOf(statement: Statement | Expression): readonly ParameterMarker[] {
-  const markers: ParameterMarker[] = [];
-  const pending: unknown[] = [statement];
-  while (pending.length > 0) {
-    const node = pending.pop();
-    if (typeof node !== 'object' || node === null || node instanceof Uint8Array) continue;
-    if ('kind' in node && node.kind === 'parameter' && 'index' in node) markers.push(node as ParameterMarker);
-    else pending.push(...Object.values(node));
-  }
-  return markers.sort((a, b) => a.start - b.start);
+  return nodesOfKind(statement, 'parameter').sort((a, b) => a.start - b.start);
 }

@@ -13,7 +13,7 @@ import {
   sqlErrors,
   type TypedValue,
 } from '../../../engine/index.ts';
-import { type Expression, quoteString, type Statement } from '../../../parser/index.ts';
+import { type Expression, quoteString, type Statement, treeNodes } from '../../../parser/index.ts';
 import type { BoundParameter } from '../../protocol/mysql/session-port.ts';
 import { oldestRecoverable } from '../../schema/catalog/recycle-bin.ts';
 import type { StatementTraits } from '../../statement/traits.ts';
@@ -218,12 +218,8 @@ function latestOccurrence({ env, state }: Session, local: DateTime): DateTime {
 /** Returns the AS OF expressions of all tables, including those of subqueries. */
 function timesIn(statement: Statement): Expression[] {
   const times: Expression[] = [];
-  const pending: unknown[] = [statement];
-  while (pending.length > 0) {
-    const node = pending.pop();
-    if (typeof node !== 'object' || node === null || ArrayBuffer.isView(node)) continue;
+  for (const node of treeNodes(statement)) {
     if ('asOf' in node && node.asOf !== undefined) times.push(node.asOf as Expression);
-    for (const child of Object.values(node)) if (typeof child === 'object') pending.push(child);
   }
   return times;
 }

@@ -2,8 +2,7 @@
 
 import { type SqlError, sqlErrors } from '../../../../engine/index.ts';
 import type * as ast from '../../../../parser/index.ts';
-import { DefinitionEditor, isLiteralKind } from '../../../../parser/index.ts';
-import { nodesOf } from '../../../planning/binder/ast-walk.ts';
+import { DefinitionEditor, isLiteralKind, treeNodes } from '../../../../parser/index.ts';
 import { reportUnreplicable } from '../../../statement/compatibility.ts';
 import type { EventInfo } from '../../../statement/program-info.ts';
 import type { DdlContext } from '../ddl-context.ts';
@@ -11,7 +10,7 @@ import { localText } from '../program-text.ts';
 
 /** A replica knows the statement's time and time zone, but no variables. */
 function isSameOnReplica(expression: ast.Expression): boolean {
-  return [...nodesOf(expression)].every((node) => {
+  return [...treeNodes(expression)].every((node) => {
     const { kind } = node;
     if (kind === 'call') return (node as ast.FunctionCall).name === 'now';
     return kind === undefined || isLiteralKind(kind) || kind === 'binary' || kind === 'date-arithmetic';
@@ -57,7 +56,7 @@ function extensionOf(node: { readonly kind?: unknown }): string | undefined {
 }
 
 function queryRefusal(root: ast.Statement): SqlError | undefined {
-  for (const node of nodesOf(root)) {
+  for (const node of treeNodes(root)) {
     const extension = extensionOf(node);
     if (extension !== undefined) return sqlErrors.syntaxOfShoalOnly(extension);
     // MySQL finds the following only when it resolves a query, which it does not do for the body of a program.

@@ -5,8 +5,7 @@
 
 import type { ColumnInfo, TableInfo } from '../../../../engine/index.ts';
 import type * as ddl from '../../../../parser/index.ts';
-import { DefinitionEditor, quoteIdentifier, quoteQualified } from '../../../../parser/index.ts';
-import { nodesOf } from '../../../planning/binder/ast-walk.ts';
+import { DefinitionEditor, nodesOfKind, quoteIdentifier, quoteQualified } from '../../../../parser/index.ts';
 import { bindRowExpression } from '../../../planning/binder/table-expression.ts';
 import type { JobRecorder } from '../../../schema/catalog/job-recorder.ts';
 import { valueText } from '../../../schema/partition/partition-value.ts';
@@ -120,7 +119,7 @@ function evaluateBounds(context: DdlContext, editor: DefinitionEditor, node: ddl
   };
   for (const { values } of partitionsOf(node)) {
     for (const value of values?.values ?? []) {
-      const calls = [...nodesOf(value)].filter((part): part is ddl.FunctionCall => part.kind === 'call');
+      const calls = nodesOfKind(value, 'call');
       if (typeof value !== 'string' && calls.some(({ name }) => !CALENDAR_FUNCTIONS.has(name)))
         editor.replace(value, literalOf(value));
     }

@@ -2,8 +2,7 @@
 
 import type { TableInfo } from '../../../../engine/index.ts';
 import type * as ast from '../../../../parser/index.ts';
-import { parse, quoteIdentifier } from '../../../../parser/index.ts';
-import { nodesOf } from '../../../planning/binder/ast-walk.ts';
+import { parse, quoteIdentifier, treeNodes } from '../../../../parser/index.ts';
 import { VIEW_DATABASE_OPTION } from '../../../planning/binder/bind-view.ts';
 
 /** Returns a table or view whose foreign keys or query refer to the database `to` wherever they referred to `from`. */
@@ -36,7 +35,7 @@ function qualifierOf(node: { readonly kind?: unknown }): ast.Identifier | undefi
 
 function requalified(select: string, from: string, to: string): string {
   const source = Buffer.from(select);
-  const found = [...nodesOf(parse(source, {}))].filter((node) => qualifierOf(node)?.name === from);
+  const found = [...treeNodes(parse(source, {}))].filter((node) => qualifierOf(node)?.name === from);
   const starts = new Set(found.map((node) => (node as ast.Span).start));
   const spellings = [quoteIdentifier(from), from].map((name) => Buffer.from(name));
   let [text, copied] = ['', 0];

@@ -1,0 +1,35 @@
+/** Searches a syntax tree, whatever the kinds of its nodes. */
+
+import type { BaseTable, Expression } from './ast.ts';
+
+/** Any object of a tree. Names and clauses have no `kind`. */
+export interface TreeNode {
+  readonly kind?: unknown;
+}
+
+/** Yields each node before its children, which are skipped if `enters` returns false. The depth is not limited. */
+export function* treeNodes(root: unknown, enters?: (node: TreeNode) => boolean): Generator<TreeNode, void> {
+  const pending = [root];
+  while (pending.length > 0) {
+    const node = pending.pop();
+    if (typeof node !== 'object' || node === null || ArrayBuffer.isView(node)) continue;
+    if (!Array.isArray(node)) {
+      yield node;
+      if (enters?.(node) === false) continue;
+    }
+    for (const child of Object.values(node).reverse()) if (typeof child === 'object') pending.push(child);
+  }
+}
+
+type KnownNode = Expression | BaseTable;
+
+/** Returns the nodes of one kind, in the order of `treeNodes`. */
+export function nodesOfKind<Kind extends KnownNode['kind']>(
+  root: unknown,
+  kind: Kind,
+  enters?: (node: TreeNode) => boolean,
+): Extract<KnownNode, { readonly kind: Kind }>[] {
+  const found: Extract<KnownNode, { readonly kind: Kind }>[] = [];
+  for (const node of treeNodes(root, enters)) if (node.kind === kind) found.push(node as (typeof found)[number]);
+  return found;
+}
