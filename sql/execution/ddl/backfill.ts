@@ -3,7 +3,7 @@
  * so memory stays bounded.
  */
 
-import { type Key, type KeyRange, type KvPair, nextKey, prefixRange, type Ts } from '../../../base/index.ts';
+import { type Key, type KeyRange, type KvPair, nextKey, prefixRange } from '../../../base/index.ts';
 import {
   type Datum,
   decodeIntHandle,
@@ -14,53 +14,35 @@ import {
   type TableInfo,
   type TimeZone,
 } from '../../../engine/index.ts';
-import { type Storage, type Transaction, TransactionError } from '../../../tikv-lite/index.ts';
+import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
+import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
 import { firstPage, pagesOf } from '../../schema/catalog/range-scans.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import { scanRecords } from '../../schema/table/table-scan.ts';
 import { TableWriter } from '../../schema/table/table-writer.ts';
 
 const BATCH_ROWS = 512;
-const ATTEMPTS = 20;
 const LOCK_WAIT_MS = 50_000;
 const TRANSACTION_BYTES = 256 << 20;
 
 /** Handles the records of one batch inside the batch's transaction. */
-type BatchWork = (
-  transaction: Transaction,
-  records: readonly { readonly key: Key; readonly value: Uint8Array }[],
-  forUpdateTs: Ts,
-) => Promise<void>;
+type BatchWork = (transaction: Transaction, records: readonly KvPair[]) => Promise<void>;
 
 async function forEachBatch(storage: Storage, ranges: readonly KeyRange[], work: BatchWork): Promise<number> {
   let rows = 0;
-  for (const range of ranges) rows += await forEachBatchOf(storage, range, work);
-  return rows;
-}
-
-async function forEachBatchOf(storage: Storage, range: KeyRange, work: BatchWork): Promise<number> {
-  let from: Key | undefined = range.start;
-  let rows = 0;
-  while (from !== undefined) {
-    const start: Key = from;
-    for (let attempt = 1; ; attempt++) {
-      const ts = await storage.currentTs();
-      const transaction = storage.begin(ts, { mode: 'pessimistic', maxMemoryBytes: TRANSACTION_BYTES });
-      try {
-        const scanner = transaction.scan({ start, end: range.end }, { limit: BATCH_ROWS });
-        const page = await firstPage(scanner, BATCH_ROWS);
-        if (page.length > 0) await work(transaction, page, ts);
-        await transaction.commit();
-        rows += page.length;
-        const last = page.at(-1);
-        // A short page can occur anywhere, such as at a region boundary. Only an empty page means the end.
-        from = last === undefined ? undefined : nextKey(last.key);
-        break;
-      } catch (error) {
-        await transaction.rollback();
-        const isConflict = error instanceof TransactionError && error.kind === 'write-conflict';
-        if (!isConflict || attempt >= ATTEMPTS) throw error;
-      }
+  for (const range of ranges) {
+    for (let { start } = range; ; ) {
+      const runBatch = async (transaction: Transaction): Promise<readonly KvPair[]> => {
+        const records = await firstPage(transaction.scan({ start, end: range.end }, { limit: BATCH_ROWS }), BATCH_ROWS);
+        if (records.length > 0) await work(transaction, records);
+        return records;
+      };
+      const page = await inTransaction(storage, runBatch, { mode: 'pessimistic', maxMemoryBytes: TRANSACTION_BYTES });
+      const last = page.at(-1);
+      // A short page can occur anywhere, such as at a region boundary. Only an empty page means the end.
+      if (last === undefined) break;
+      rows += page.length;
+      start = nextKey(last.key);
     }
   }
   return rows;
@@ -73,20 +55,12 @@ export async function addEntries(
   indexes: readonly IndexInfo[],
   zone: TimeZone,
 ): Promise<void> {
-  const writer = new TableWriter(table);
-  const { codec } = writer;
-  const decoder = codec.rowDecoder();
-  const added = indexes.filter(hasEntryPerRow).map((index) => codec.indexCodec(index));
-  const texts = indexes.filter(({ hasWords }) => hasWords === true);
-  const scanner = scanRecords(transaction, table, {});
-  for await (const page of pagesOf(scanner, BATCH_ROWS)) {
-    for (const { key, value } of page) {
-      const handle = codec.handleOf(key);
-      const row = { handle, values: decoder.decode(handle, value, zone) };
-      for (const index of added) await writer.addEntry(transaction, index, row, zone);
-      for (const index of texts) writer.addWords(transaction, index, row, zone);
-    }
-  }
+  const write = entryWriter(
+    table,
+    indexes.filter((index) => hasEntryPerRow(index) || index.hasWords === true),
+    zone,
+  );
+  for await (const page of pagesOf(scanRecords(transaction, table, {}), BATCH_ROWS)) await write(transaction, page);
 }
 
 /** Backfills `indexes` and returns the number of rows. Throws 1062 on a duplicate in a unique index. */
@@ -96,22 +70,11 @@ export function backfillIndexes(
   indexes: readonly IndexInfo[],
   zone: TimeZone,
 ): Promise<number> {
-  const writer = new TableWriter(table);
-  const { codec } = writer;
-  const decoder = codec.rowDecoder();
-  const added = indexes.filter(({ kind }) => kind !== 'fulltext').map((index) => codec.indexCodec(index));
-  const texts = indexes.filter(({ hasWords }) => hasWords === true);
-  return forEachBatch(storage, recordRanges(table), async (transaction, records, forUpdateTs) => {
-    await transaction.lockKeys(
-      records.map((record) => record.key),
-      { forUpdateTs, waitTimeoutMs: LOCK_WAIT_MS },
-    );
-    for (const { key, value } of records) {
-      const handle = codec.handleOf(key);
-      const row = { handle, values: decoder.decode(handle, value, zone) };
-      for (const index of added) await writer.addEntry(transaction, index, row, zone);
-      for (const index of texts) writer.addWords(transaction, index, row, zone);
-    }
+  const write = entryWriter(table, indexes, zone);
+  return forEachBatch(storage, recordRanges(table), async (transaction, records) => {
+    const keys = records.map((record) => record.key);
+    await transaction.lockKeys(keys, { forUpdateTs: transaction.startTs, waitTimeoutMs: LOCK_WAIT_MS });
+    await write(transaction, records);
   });
 }
 
@@ -195,4 +158,21 @@ async function recordsAt(transaction: Transaction, keys: readonly Key[]): Promis
 
 function isHidden(table: TableInfo): boolean {
   return !table.pkIsHandle && !table.isCommonHandle;
+}
+
+/** Returns the function that writes the entries of `indexes` for a batch of records. */
+function entryWriter(table: TableInfo, indexes: readonly IndexInfo[], zone: TimeZone): BatchWork {
+  const writer = new TableWriter(table);
+  const { codec } = writer;
+  const decoder = codec.rowDecoder();
+  const added = indexes.filter(({ kind }) => kind !== 'fulltext').map((index) => codec.indexCodec(index));
+  const texts = indexes.filter(({ hasWords }) => hasWords === true);
+  return async (transaction, records) => {
+    for (const { key, value } of records) {
+      const handle = codec.handleOf(key);
+      const row = { handle, values: decoder.decode(handle, value, zone) };
+      for (const index of added) await writer.addEntry(transaction, index, row, zone);
+      for (const index of texts) writer.addWords(transaction, index, row, zone);
+    }
+  };
 }
