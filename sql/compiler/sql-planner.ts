@@ -12,10 +12,10 @@ import {
   type TableInfo,
   type TimeZone,
 } from '../../engine/index.ts';
-import type { FlashbackToTimestamp } from '../../parser/index.ts';
 import {
   bindingText,
   type CreateTable,
+  type FlashbackToTimestamp,
   type LoadData,
   type QueryExpression,
   type Statement,
@@ -26,19 +26,20 @@ import { MANY_ROWS } from '../columnar/limits.ts';
 import { showCreateView, showPlacedDatabase, showPlacedTable } from '../execution/ddl/show-create.ts';
 import { isViewValid } from '../execution/ddl/view-references.ts';
 import { explainedText } from '../execution/ddl/view-text.ts';
-import { bindDelete, DeletePlan } from '../execution/dml/delete.ts';
+import { DeletePlan } from '../execution/dml/delete.ts';
 import { GuardedWrite } from '../execution/dml/guarded-write.ts';
 import { InsertPlan } from '../execution/dml/insert.ts';
 import { type LoadBatch, LoadPlan } from '../execution/dml/load-rows.ts';
 import { ReplayPlan, type ReplaySettings } from '../execution/dml/replay-plan.ts';
 import { RewindPlan } from '../execution/dml/rewind-plan.ts';
 import { rewindTargets } from '../execution/dml/rewind-target.ts';
-import { bindUpdate, UpdatePlan } from '../execution/dml/update.ts';
+import { UpdatePlan } from '../execution/dml/update.ts';
 import { pointSelect } from '../execution/executor/point-select.ts';
 import { SelectPlan } from '../execution/executor/select-plan.ts';
 import { explainPlan } from '../execution/explain/explain.ts';
 import type { BindContext, PlanEnvironment } from '../planning/binder/bind-context.ts';
 import { bindInsert, bindLoad, type LoadOptions } from '../planning/binder/bind-insert.ts';
+import { bindDelete, bindUpdate } from '../planning/binder/bind-write.ts';
 import { lockedTables } from '../planning/binder/prelocked-tables.ts';
 import {
   type PreparedPlan,
@@ -124,10 +125,6 @@ export class SqlPlanner implements StatementPlanner {
 
   #stored(): CatalogSnapshot {
     return this.#fixed ?? this.catalog.snapshot();
-  }
-
-  get locks(): Catalog {
-    return this.catalog;
   }
 
   schema(): CatalogSnapshot {
@@ -448,17 +445,8 @@ export class SqlPlanner implements StatementPlanner {
       if (table.view !== undefined) throw sqlErrors.wrongObject(database, event.table, 'BASE TABLE');
       return [event, { database, table }];
     });
-    return new GuardedWrite({
-      catalog,
-      newest: () => this.schema(),
-      snapshot: environment.catalog,
-      targets: targets.map(([, target]) => target),
-      cacheable: false,
-      fixedSlots: [],
-      needs: environment.needs,
-      namedTables: new Set(targets.map(([, { table }]) => table.id)),
-      plan: new ReplayPlan(targets, changers, catalog, settings),
-    });
+    const written = targets.map(([, target]) => target);
+    return this.#guardRows(environment, new ReplayPlan(targets, changers, catalog, settings), written);
   }
 
   #planRewind({ tables }: FlashbackToTimestamp, environment: PlanEnvironment): ExecutablePlan {
@@ -466,8 +454,17 @@ export class SqlPlanner implements StatementPlanner {
     const { catalog } = this;
     const targets = rewindTargets(tables, environment, past);
     const changers = new RowChangers(environment.catalog, () => catalog, rowBinder(environment), false);
+    return this.#guardRows(environment, new RewindPlan(targets, past.reader, changers, catalog), targets);
+  }
+
+  /** Like `#guard`, for a plan that writes given rows and has no bound statement. */
+  #guardRows(
+    environment: PlanEnvironment,
+    plan: Pick<ExecutablePlan, 'execute'>,
+    targets: readonly WrittenTable[],
+  ): ExecutablePlan {
     return new GuardedWrite({
-      catalog,
+      catalog: this.catalog,
       newest: () => this.schema(),
       snapshot: environment.catalog,
       targets,
@@ -475,7 +472,7 @@ export class SqlPlanner implements StatementPlanner {
       fixedSlots: [],
       needs: environment.needs,
       namedTables: new Set(targets.map(({ table }) => table.id)),
-      plan: new RewindPlan(targets, past.reader, changers, catalog),
+      plan,
     });
   }
 
@@ -506,14 +503,6 @@ export class SqlPlanner implements StatementPlanner {
     const hasWritten = (tableId: number): boolean => this.catalog.metadataLocks.holds(owner, tableId);
     const schema = new TransactionSchema(newest, { pinned, hasRead, hasWritten });
     return runToCompletion(this.planInSteps(statement, source, request, over(schema)));
-  }
-
-  transactionJoined(transaction: object, joined: object): void {
-    this.catalog.metadataLocks.passOn(transaction, joined);
-  }
-
-  transactionEnded(transaction: object): void {
-    this.catalog.metadataLocks.release(transaction);
   }
 
   /** Throws 1146. */

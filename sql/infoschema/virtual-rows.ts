@@ -2,16 +2,16 @@
 
 import type { ValueOrPromise } from '../../base/index.ts';
 import type { ColumnInfo, Datum, TableInfo } from '../../engine/index.ts';
+import type { CatalogSnapshot } from '../schema/catalog/catalog-snapshot.ts';
 import type { PushedFilters } from '../schema/catalog/virtual-schema.ts';
 import type { StatisticsManager } from '../schema/statistics/statistics-manager.ts';
 import type { ServerContext } from '../session/state/server-context.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
-import type { CatalogView } from './catalog-view.ts';
 
 /** The state that a provider can read. */
 export interface VirtualContext {
   readonly server: ServerContext;
-  readonly catalog: CatalogView;
+  readonly catalog: CatalogSnapshot;
   readonly statement: StatementContext;
   /** A provider may leave out the rows that these filters reject. */
   readonly filters: PushedFilters;

@@ -5,11 +5,11 @@
 
 import { chain, defined } from '../../base/index.ts';
 import { STOPWORDS } from '../../engine/index.ts';
+import type { CatalogSnapshot } from '../schema/catalog/catalog-snapshot.ts';
 import type { VirtualSchema, VirtualTable } from '../schema/catalog/virtual-schema.ts';
 import type { ServerContext } from '../session/state/server-context.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
 import { accountRows } from './account-rows.ts';
-import type { CatalogView } from './catalog-view.ts';
 import { columnarRows } from './columnar-rows.ts';
 import { EVENT_TABLES } from './definitions/event-tables.ts';
 import { INFORMATION_SCHEMA_TABLES } from './definitions/information-schema.ts';
@@ -40,7 +40,7 @@ import { ttlTables } from './ttl-rows.ts';
 import { orderedRows, type RowProvider, type RowProviders, type VirtualContext } from './virtual-rows.ts';
 
 /** A statement may describe a different catalog than the cluster's, as SHOW COLUMNS does for a temporary table. */
-type Describing = StatementContext & { readonly described?: CatalogView | undefined };
+type Describing = StatementContext & { readonly described?: CatalogSnapshot | undefined };
 
 const NO_ROWS: RowProvider = () => [];
 
@@ -95,7 +95,7 @@ const tablesOf = SCHEMAS.map(([, lines], i) => {
 /** `catalog` returns the latest schema on each call. `tables` supplies the ids and statistics of stored tables. */
 export function createVirtualSchemas(
   server: ServerContext,
-  catalog: () => CatalogView,
+  catalog: () => CatalogSnapshot,
   tables: Pick<VirtualContext, 'nextId' | 'statistics'>,
 ): readonly VirtualSchema[] {
   const schemas = SCHEMAS.map(([name, , providers], i) => ({

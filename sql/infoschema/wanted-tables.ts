@@ -1,8 +1,8 @@
 /** Lists the schemas and tables that a scan of a system table must visit, according to its pushed-down filters. */
 
 import type { IndexInfo, TableInfo } from '../../engine/index.ts';
+import type { CatalogSnapshot } from '../schema/catalog/catalog-snapshot.ts';
 import type { StatementAccess } from '../statement/statement-access.ts';
-import type { CatalogView } from './catalog-view.ts';
 import { NameIndex } from './name-index.ts';
 import type { VirtualContext } from './virtual-rows.ts';
 
@@ -30,7 +30,7 @@ export type Visibility = Pick<StatementAccess, 'seesDatabase' | 'seesTable'>;
 const USUAL_COLUMNS: NameColumns = { schema: ['TABLE_SCHEMA', 'CONSTRAINT_SCHEMA'], table: 'TABLE_NAME' };
 
 /** A catalog never changes, and its versions share the table maps of the databases that are the same in both. */
-const schemaIndexes = new WeakMap<CatalogView, NameIndex<ListedSchema>>();
+const schemaIndexes = new WeakMap<CatalogSnapshot, NameIndex<ListedSchema>>();
 const tableIndexes = new WeakMap<object, NameIndex<TableInfo>>();
 
 function indexOf<K extends object, T extends { readonly name: string }>(
@@ -43,7 +43,7 @@ function indexOf<K extends object, T extends { readonly name: string }>(
   return index;
 }
 
-function listSchemas({ databases, virtualSchemas }: CatalogView): ListedSchema[] {
+function listSchemas({ databases, virtualSchemas }: CatalogSnapshot): ListedSchema[] {
   const stored = [...databases].map(([name, { tables }]): ListedSchema => {
     const list = (): TableInfo[] => [...tables.values()].filter(({ state }) => state === 'public');
     return { name, isVirtual: false, tables: () => indexOf(tableIndexes, tables, list) };

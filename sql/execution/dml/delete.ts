@@ -27,8 +27,6 @@ import { afterReading, eachBatch, mayChangeWhileRead, type Row, rowsOf } from '.
 import { TargetRows } from './target-rows.ts';
 import { isIgnorable, okOutcome } from './write-outcome.ts';
 
-export { bindDeleteStatement as bindDelete } from '../../planning/binder/bind-write.ts';
-
 const NO_COLUMNS: ReadonlySet<number> = new Set();
 
 export class DeletePlan {

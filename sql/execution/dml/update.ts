@@ -4,8 +4,7 @@
  * before it. In a multi-table UPDATE, that holds only for the columns of the first table.
  */
 
-import type { Key } from '../../../base/index.ts';
-import { chain, isPromise, type ValueOrPromise } from '../../../base/index.ts';
+import { chain, isPromise, type Key, type ValueOrPromise } from '../../../base/index.ts';
 import { type Batch, countWarnings, type Datum, ignoring, mayTakeLong, SqlError } from '../../../engine/index.ts';
 import type { BoundTarget, BoundUpdate } from '../../planning/binder/bind-write.ts';
 import { rowBinder } from '../../planning/binder/table-expression.ts';
@@ -34,8 +33,6 @@ import type { CatalogOf } from './guarded-write.ts';
 import { afterReading, allRows, eachBatch, mayChangeWhileRead, type Row, rowsOf } from './source-rows.ts';
 import { TargetRows } from './target-rows.ts';
 import { isIgnorable, okOutcome } from './write-outcome.ts';
-
-export { bindUpdateStatement as bindUpdate } from '../../planning/binder/bind-write.ts';
 
 const NO_VALUES: readonly Datum[] = [];
 

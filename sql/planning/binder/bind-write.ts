@@ -225,7 +225,7 @@ function targetOf(target: DataSource, columns: readonly PlanColumn[]): BoundTarg
 
 /* ------------------------------------------------------------------ UPDATE */
 
-export function* bindUpdateStatement(node: ast.Update, environment: PlanEnvironment): Steps<BoundUpdate> {
+export function* bindUpdate(node: ast.Update, environment: PlanEnvironment): Steps<BoundUpdate> {
   const isSingle = node.tables.length === 1 && node.tables[0]?.kind === 'table';
   if (!isSingle && node.limit !== undefined) throw sqlErrors.wrongUsage('UPDATE', 'LIMIT');
   if (!isSingle && node.orderBy.length > 0) throw sqlErrors.wrongUsage('UPDATE', 'ORDER BY');
@@ -356,7 +356,7 @@ function checkKeysOfTwins(
 
 /* ------------------------------------------------------------------ DELETE */
 
-export function* bindDeleteStatement(node: ast.Delete, environment: PlanEnvironment): Steps<BoundWrite> {
+export function* bindDelete(node: ast.Delete, environment: PlanEnvironment): Steps<BoundWrite> {
   const source = bindSource(environment, node, node.from);
   const targets = node.targets === undefined ? [onlyTarget(source, node)] : namedTargets(source, node.targets);
   const named = firstNamed(node.from, node.targets?.[0]?.name.name);

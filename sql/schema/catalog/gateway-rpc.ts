@@ -84,7 +84,7 @@ export class GatewayRpc {
     const id = `${this.#gatewayId}:${++this.#questions}`;
     const question: Question = { id, from: this.#gatewayId, to, body };
     const deadlineMs = clock.monotonicMs() + timeoutMs;
-    await this.#transact((transaction) => {
+    await inTransaction(this.#storage, (transaction) => {
       transaction.put(questionKey(id), Buffer.from(JSON.stringify(question)));
     });
     this.#storage.notices?.publish('schema');
@@ -93,7 +93,7 @@ export class GatewayRpc {
       await pause(this.#env.timers, POLL_MS);
       answer = await this.#storage.getLatest(answerKey(id));
     }
-    await this.#transact((transaction) => {
+    await inTransaction(this.#storage, (transaction) => {
       transaction.delete(questionKey(id));
       transaction.delete(answerKey(id));
     });
@@ -115,14 +115,10 @@ export class GatewayRpc {
   async #reply({ id, body }: Question): Promise<void> {
     const handler = this.#handlers.get((body as { readonly kind?: string }).kind) ?? this.#answer;
     const answer = Buffer.from(JSON.stringify((await handler?.(body)) ?? null));
-    await this.#transact(async (transaction) => {
+    await inTransaction(this.#storage, async (transaction) => {
       if ((await transaction.get(questionKey(id))) === undefined) return;
       transaction.delete(questionKey(id));
       transaction.put(answerKey(id), answer);
     });
-  }
-
-  #transact(edit: (transaction: Transaction) => unknown): Promise<unknown> {
-    return inTransaction(this.#storage, edit);
   }
 }

@@ -332,7 +332,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
 
   async announce(lock: LockRecord): Promise<void> {
     this.#locks = [...this.#locks, lock];
-    await this.#transact((transaction) => transaction.put(claimNewsKey, Buffer.from(lock.name)));
+    await inTransaction(this.#storage, (transaction) => transaction.put(claimNewsKey, Buffer.from(lock.name)));
     await this.#look();
   }
 
@@ -342,7 +342,9 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     this.#locks = left.length === 0 ? NO_LOCKS : left;
     if (this.#isClosed) return;
     await this.#look()
-      .then(() => this.#transact((transaction) => transaction.put(claimNewsKey, Buffer.from(`${name} ended`))))
+      .then(() =>
+        inTransaction(this.#storage, (transaction) => transaction.put(claimNewsKey, Buffer.from(`${name} ended`))),
+      )
       .catch(reportIfBug);
   }
 
@@ -491,7 +493,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     const ts = await this.#storage.currentTs();
     const registration = new Registration(ts, (of, commitTs) => this.#allow(of, commitTs));
     let record = this.#record(ts, ts);
-    await this.#transact(async (transaction) => {
+    await inTransaction(this.#storage, async (transaction) => {
       await this.#takeServerId(transaction);
       record = this.#record(ts, ts);
       transaction.put(gatewayKey(this.gatewayId), encodeGateway(record));
@@ -618,7 +620,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     const registration = this.#registration;
     let record: GatewayRecord | undefined;
     const toldMs = this.#env.clock.monotonicMs();
-    await this.#transact(async (transaction) => {
+    await inTransaction(this.#storage, async (transaction) => {
       const stored = await transaction.get(gatewayKey(this.gatewayId));
       record = undefined;
       if (stored === undefined || decodeGateway(stored).registeredTs !== registration.registeredTs) return;
@@ -681,7 +683,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
   }
 
   async #removeGateway(gatewayId: string, { onlyExpired }: { readonly onlyExpired: boolean }): Promise<void> {
-    await this.#transact(async (transaction) => {
+    await inTransaction(this.#storage, async (transaction) => {
       const key = gatewayKey(gatewayId);
       const stored = await transaction.get(key);
       if (onlyExpired && stored !== undefined && decodeGateway(stored).leaseUntil >= transaction.startTs) return;
@@ -702,7 +704,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     for (;;) {
       checkInterrupted?.();
       let isTaken = false;
-      await this.#transact(async (transaction) => {
+      await inTransaction(this.#storage, async (transaction) => {
         isTaken = false;
         for (const tableId of tableIds) isTaken ||= (await transaction.get(claimKey(tableId))) !== undefined;
         if (isTaken) return;
@@ -717,7 +719,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
   }
 
   async #unclaim(tableIds: readonly number[], claimId: string): Promise<void> {
-    await this.#transact(async (transaction) => {
+    await inTransaction(this.#storage, async (transaction) => {
       const { claims } = await readSchemaRecords(transaction);
       for (const claim of claims)
         if (claim.claimId === claimId && tableIds.includes(claim.tableId)) transaction.delete(claimKey(claim.tableId));
@@ -734,10 +736,6 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     const records = await readSchemaRecords(reader);
     await this.features.follow(reader, records.gateways.values());
     return { ts, records };
-  }
-
-  #transact(edit: (transaction: Transaction) => unknown): Promise<unknown> {
-    return inTransaction(this.#storage, edit);
   }
 
   #requireHost(): SchemaSyncHost {

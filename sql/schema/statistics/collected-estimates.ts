@@ -154,10 +154,6 @@ class UniqueNumber implements ColumnEstimates {
     this.distinct = rows;
   }
 
-  rowsEqual(): number {
-    return Math.min(1, this.distinct);
-  }
-
   rowsIn(values: readonly Expression[]): number {
     return Math.min(values.length, this.distinct);
   }
@@ -200,10 +196,6 @@ class CollectedColumn implements ColumnEstimates {
   /** Returns the ratio of the distinct count at collection time to the current one. */
   #growth(): number {
     return this.#distribution.distinct / Math.max(1, this.distinct);
-  }
-
-  rowsEqual(value: Expression): number {
-    return this.rowsIn([value]);
   }
 
   #rowsEqual(expression: Expression): number {

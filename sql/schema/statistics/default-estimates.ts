@@ -71,10 +71,6 @@ class GuessedColumn implements ColumnEstimates {
     this.nullRows = rows * EQUAL;
   }
 
-  rowsEqual(): number {
-    return this.#rows * EQUAL;
-  }
-
   rowsIn(values: readonly Expression[]): number {
     return this.#rows * Math.min(MOST_EQUAL, EQUAL * Math.max(1, values.length));
   }

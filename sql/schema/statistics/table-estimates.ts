@@ -43,8 +43,6 @@ export interface ColumnEstimates {
   /** Rows that have NULL. */
   readonly nullRows: number;
 
-  /** Returns the rows that match `= value`. None match `= NULL`. */
-  rowsEqual(value: Expression): number;
   rowsIn(values: readonly Expression[]): number;
   /** Returns the rows within the given bounds. NULL is never in a range. */
   rowsBetween(low: ValueBound | undefined, high: ValueBound | undefined): number;

@@ -3,7 +3,7 @@
  * plan that would be chosen now.
  */
 
-import { chain, type ValueOrPromise } from '../../../base/index.ts';
+import { type ValueOrPromise, withFinally } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { ExplainStatement } from '../../../parser/index.ts';
 import type { Answer, Session } from '../state/session.ts';
@@ -31,14 +31,6 @@ export function explainConnection(
   const own = state.database;
   const back = (): void => state.useDatabase(own);
   state.useDatabase(target.database());
-  try {
-    const done = session.statements.runText(
-      `EXPLAIN ${format === undefined ? '' : `FORMAT=${format} `}${text}`,
-      answer,
-    );
-    return chain(done instanceof Promise ? done.finally(back) : done, back);
-  } catch (error) {
-    back();
-    throw error;
-  }
+  const explain = `EXPLAIN ${format === undefined ? '' : `FORMAT=${format} `}${text}`;
+  return withFinally(() => session.statements.runText(explain, answer), back);
 }

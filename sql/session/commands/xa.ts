@@ -104,13 +104,13 @@ async function prepareDurably({ server, planner, xa }: Session, branch: Branch):
   const { transaction } = branch;
   branch.phase = 'preparing';
   try {
-    await server.branches.prepare(branch, transaction ? planner.locks.metadataLocks.heldBy(transaction) : []);
+    await server.branches.prepare(branch, transaction ? planner.catalog.metadataLocks.heldBy(transaction) : []);
   } catch (error) {
     xa.detach();
     throw error;
   } finally {
     // From here on, the transaction's record makes DDL wait.
-    if (transaction !== undefined) planner.transactionEnded(transaction);
+    if (transaction !== undefined) planner.catalog.metadataLocks.release(transaction);
   }
 }
 

@@ -185,7 +185,7 @@ export async function openServerContext(
       env,
       storage,
       gateways: sync,
-      serverLocks: sharedPlanner.locks.serverLocks,
+      serverLocks: sharedPlanner.catalog.serverLocks,
       address: addressOf(options),
       logger: options.logger,
     }),

@@ -60,20 +60,11 @@ export class PlannedStatements {
 
   /** Runs a single query or DML statement through the plan cache. Any other text is parsed. */
   runText(text: Buffer, writer: ResultWriter): ValueOrPromise<void> {
-    return this.#runCached(text, { writer, more: false }, this.#runParsed, 'client');
+    return this.runCached(text, { writer, more: false }, this.#runParsed, 'client');
   }
 
-  /** Like `runText`, for one statement of a multi-statement text. `runParsed` runs it if it cannot use the cache. */
-  runPart(text: Buffer, answer: Answer, runParsed: RunParsed): ValueOrPromise<void> {
-    return this.#runCached(text, answer, runParsed, 'client');
-  }
-
-  /** Like `runPart`, for a query that the server has composed to implement the current statement, such as SHOW. */
-  runComposed(text: Buffer, answer: Answer, runParsed: RunParsed): ValueOrPromise<void> {
-    return this.#runCached(text, answer, runParsed, 'server');
-  }
-
-  #runCached(text: Buffer, answer: Answer, runParsed: RunParsed, origin: TextOrigin): ValueOrPromise<void> {
+  /** Like `runText`, for one of several statements or a query behind SHOW. `runParsed` runs what cannot use the cache. */
+  runCached(text: Buffer, answer: Answer, runParsed: RunParsed, origin: TextOrigin): ValueOrPromise<void> {
     const { writer } = answer;
     const { normalizer } = this.#session.server;
     const { cache: plans, planner } = this.#session.plans;
@@ -96,7 +87,7 @@ export class PlannedStatements {
     if (known === undefined) return this.#planText(text, literals, answer, runParsed, origin);
     if (origin === 'client') this.#startStatement();
     const done = this.#runner.run(known.plan, literals.values, known.kind, known.ignore, answer);
-    return isPromise(done) ? this.#orAgain(done, () => this.#runCached(text, answer, runParsed, origin)) : done;
+    return isPromise(done) ? this.#orAgain(done, () => this.runCached(text, answer, runParsed, origin)) : done;
   }
 
   #startStatement(): void {
@@ -150,7 +141,7 @@ export class PlannedStatements {
         plans.keep(key, literals, state.planning.settings, version, { plan: ready, kind, ignore, memoryBytes });
       }
       const done = this.#runner.run(ready, literals.values, kind, ignore, answer);
-      return isPromise(done) ? this.#orAgain(done, () => this.#runCached(text, answer, runParsed, origin)) : done;
+      return isPromise(done) ? this.#orAgain(done, () => this.runCached(text, answer, runParsed, origin)) : done;
     };
     const planAndRun = (): ValueOrPromise<void> =>
       chain(

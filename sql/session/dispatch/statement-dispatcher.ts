@@ -114,7 +114,7 @@ export class StatementDispatcher implements StatementRunner {
     const run = (): ValueOrPromise<void> => this.#runParsed({ statement, memoryBytes }, text, answer);
     // A text with one statement has already been looked up in the plan cache.
     const mayBeCached = part.length < text.length && traitsOf(statement).runsAs !== 'command' && !isLong(statement);
-    return { done: mayBeCached ? this.#planned.runPart(part, answer, run) : run(), next };
+    return { done: mayBeCached ? this.#planned.runCached(part, answer, run, 'client') : run(), next };
   }
 
   async #runOthers(
@@ -306,7 +306,7 @@ export class StatementDispatcher implements StatementRunner {
   runCachedText(sql: string, answer: Answer): ValueOrPromise<void> {
     if (this.unbound.length > 0) return this.runText(sql, answer);
     this.#session.planRunner.ignoreTimeLimit();
-    return this.#planned.runComposed(Buffer.from(sql), answer, (text) => this.runText(text, answer));
+    return this.#planned.runCached(Buffer.from(sql), answer, (text) => this.runText(text, answer), 'server');
   }
 
   describing(schema: CatalogSnapshot | undefined, run: () => ValueOrPromise<void>): ValueOrPromise<void> {

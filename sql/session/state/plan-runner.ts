@@ -44,7 +44,7 @@ interface PlanningSession extends RunningSession {
   readonly transaction: TransactionControl;
   readonly process: { declareEffect(mayCommit: boolean): void };
   readonly locks: Pick<HeldLocks, 'untilReadable'>;
-  readonly planner: Pick<StatementPlanner, 'schema' | 'locks'>;
+  readonly planner: Pick<StatementPlanner, 'schema' | 'catalog'>;
 }
 
 export class PlanRunner {
@@ -224,7 +224,7 @@ export class PlanRunner {
     const tables = new Map(ids.filter((id) => id < FIRST_TEMPORARY_ID).map((id) => [id, 'read'] as const));
     if (tables.size === 0) return undefined;
     return chain(this.#session.transaction.lockable(), (transaction) => {
-      const wait = lockTables(this.#session.planner.locks.metadataLocks, tables, transaction, run);
+      const wait = lockTables(this.#session.planner.catalog.metadataLocks, tables, transaction, run);
       return isPromise(wait) ? wait.then(() => this.#lockReadTables(plan, run)) : undefined;
     });
   }

@@ -56,7 +56,7 @@ export function applyClientFlags(state: SessionState, { capabilities }: Connecti
 export function openLocks(session: Session): HeldLocks {
   const { state } = session;
   return new HeldLocks({
-    locks: session.planner.locks,
+    locks: session.planner.catalog,
     schema: () => session.planner.schema(),
     needsOf: (statement) => session.planner.needsOf(statement, state.database),
     isTemporary: (database, table) => session.plans.temporary?.has(database, table) === true,
@@ -73,7 +73,7 @@ export function openTransactionControl(session: Session): TransactionControl {
   return new TransactionControl(server.storage, {
     tracer: env.tracer,
     timers: env.timers,
-    serverLocks: server.sharedPlanner.locks.serverLocks,
+    serverLocks: server.sharedPlanner.catalog.serverLocks,
     heldLocks: session.locks,
     autocommit: () => state.autocommit,
     defaults: () => ({
@@ -95,7 +95,7 @@ export function openTransactionControl(session: Session): TransactionControl {
     schema: () => session.planner.schema(),
     followSchema: (ts) => session.planner.followSchema(ts),
     reads: () => state.reads,
-    joined: (transaction, joined) => server.sharedPlanner.transactionJoined(transaction, joined),
-    ended: (transaction) => server.sharedPlanner.transactionEnded(transaction),
+    joined: (transaction, joined) => server.sharedPlanner.catalog.metadataLocks.passOn(transaction, joined),
+    ended: (transaction) => server.sharedPlanner.catalog.metadataLocks.release(transaction),
   });
 }

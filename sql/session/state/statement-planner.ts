@@ -31,7 +31,7 @@ export interface OlderTransaction {
   /** The newest schema when its snapshot was taken. */
   readonly pinned: CatalogSnapshot;
   hasRead(tableId: number): boolean;
-  /** Identifies the transaction to `transactionEnded` and to its metadata locks. */
+  /** Identifies the transaction to its metadata locks. */
   readonly owner: object;
 }
 
@@ -40,8 +40,6 @@ export interface StatementPlanner {
   readonly catalog: Catalog;
   /** The statistics of stored tables. */
   readonly statistics: StatisticsManager;
-  /** The table, metadata and server locks that sessions take and respect. */
-  readonly locks: Pick<Catalog, 'lockKeeper' | 'metadataLocks' | 'serverLocks'>;
   /** Returns the latest schema known to this server. Its version changes whenever earlier plans may be invalid. */
   schema(): CatalogSnapshot;
   /**
@@ -96,10 +94,6 @@ export interface StatementPlanner {
   withTemporary(tables: TemporaryTables): StatementPlanner;
   /** Returns a planner for which `schema` is the latest one. It must plan only reads at a time of that schema. */
   withSchema(schema: CatalogSnapshot): StatementPlanner;
-  /** Transfers the metadata locks of `transaction` to `joined`, which replaces it. */
-  transactionJoined(transaction: object, joined: object): void;
-  /** Releases the metadata locks of a finished transaction. */
-  transactionEnded(transaction: object): void;
   /** A view's names are qualified with their database unless that is the current one. Throws error 1146. */
   showCreateTable(
     database: string,

@@ -4,13 +4,11 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-
 import { SeededRandom } from '../../../base/index.ts';
 import { type Datum, type Expression, type FieldType, fieldTypes } from '../../../engine/index.ts';
 import { CollectedEstimates } from '../../../sql/schema/statistics/collected-estimates.ts';
 import { decodeCollected, encodeCollected } from '../../../sql/schema/statistics/collected-table.ts';
-import type { TableEstimates } from '../../../sql/schema/statistics/table-estimates.ts';
-import { constantsOnly } from '../../../sql/schema/statistics/table-estimates.ts';
+import { constantsOnly, type TableEstimates } from '../../../sql/schema/statistics/table-estimates.ts';
 import { collectRows } from './sampled-table.ts';
 
 const int = fieldTypes.bigint();
@@ -54,19 +52,19 @@ test('a small table is known exactly', async () => {
   assert.equal(figures.rows, 1000);
   assert.equal(figures.column(1).distinct, 7);
   assert.equal(
-    figures.column(1).rowsEqual(constant(3)),
+    figures.column(1).rowsIn([constant(3)]),
     count(1, (value) => value === 3),
   );
-  assert.equal(figures.column(1).rowsEqual(constant(9)), 0);
-  assert.equal(figures.column(1).rowsEqual(constant(null)), 0);
+  assert.equal(figures.column(1).rowsIn([constant(9)]), 0);
+  assert.equal(figures.column(1).rowsIn([constant(null)]), 0);
   assert.equal(figures.column(2).nullRows, 334);
-  const one = figures.column(2).rowsEqual(constant('V1', text));
+  const one = figures.column(2).rowsIn([constant('V1', text)]);
   assert.equal(
     Math.round(one),
     count(2, (value) => value === 'v1'),
     'the collation does not tell the cases apart',
   );
-  assertWithin(1.01, figures.column(0).rowsEqual(constant(12)), 1, 'a key');
+  assertWithin(1.01, figures.column(0).rowsIn([constant(12)]), 1, 'a key');
   assertWithin(
     1.05,
     figures.column(0).rowsBetween({ value: constant(100), open: false }, { value: constant(299), open: false }),
@@ -77,15 +75,15 @@ test('a small table is known exactly', async () => {
 
 test('no rows, one row, one value, nothing but NULL', async () => {
   const empty = (await known([int, int], 0, (i) => [i, i])).figures;
-  assert.deepEqual([empty.rows, empty.distinct([0, 1]), empty.column(1).rowsEqual(constant(1))], [0, 0, 0]);
+  assert.deepEqual([empty.rows, empty.distinct([0, 1]), empty.column(1).rowsIn([constant(1)])], [0, 0, 0]);
   assert.equal(
     empty.rowsInKey([0], { points: [{ values: [constant(1)], nullSafe: false }], low: undefined, high: undefined }),
     0,
   );
   const single = (await known([int, int], 1, (i) => [i, 5])).figures;
-  assert.deepEqual([single.rows, single.column(1).rowsEqual(constant(5))], [1, 1]);
+  assert.deepEqual([single.rows, single.column(1).rowsIn([constant(5)])], [1, 1]);
   const { figures } = await known([int, int, int], 500, (i) => [i, 5, null]);
-  assert.equal(figures.column(1).rowsEqual(constant(5)), 500);
+  assert.equal(figures.column(1).rowsIn([constant(5)]), 500);
   assert.equal(figures.column(1).rowsBetween({ value: constant(5), open: true }, undefined), 0);
   assert.deepEqual([figures.column(2).distinct, figures.column(2).nullRows], [0, 500]);
   assert.equal(figures.column(2).rowsBetween(undefined, { value: constant(5), open: false }), 0);
@@ -108,7 +106,7 @@ test('a sample of a large table: uniform, Zipf, and rows written together', asyn
   for (const value of [1, 2, 10, 100]) {
     assertWithin(
       1.5,
-      figures.column(2).rowsEqual(constant(value)),
+      figures.column(2).rowsIn([constant(value)]),
       count(2, (found) => found === value),
       `rows with ${value}`,
     );
@@ -154,11 +152,11 @@ test('values of other types are looked up in the order of the column', async () 
   const decimal = fieldTypes.double();
   const { figures } = await known([int, int], 1000, (i) => [i, i % 10]);
   const column = figures.column(1);
-  assert.equal(column.rowsEqual(constant(2.5, decimal)), 0);
+  assert.equal(column.rowsIn([constant(2.5, decimal)]), 0);
   assert.equal(Math.round(column.rowsBetween({ value: constant(2.5, decimal), open: false }, undefined)), 700);
   assert.equal(column.rowsBetween({ value: constant(1e300, decimal), open: false }, undefined), 0);
   const unknown: Expression = { kind: 'parameter', index: 0, type: int };
-  assert.equal(Math.round(column.rowsEqual(unknown)), 100);
+  assert.equal(Math.round(column.rowsIn([unknown])), 100);
 });
 
 test('rows that may be large are read a few at a time', async () => {
@@ -189,7 +187,7 @@ test('a value that fills many histogram buckets is estimated by their number', a
   const { figures, count } = await known([int, text], 50_000, (i) => [i, stateOf(i)]);
   for (const state of ['paid', 'failed', 'done']) {
     const actual = count(1, (value) => value === state);
-    assertWithin(1.5, figures.column(1).rowsEqual(constant(state, text)), actual, state);
+    assertWithin(1.5, figures.column(1).rowsIn([constant(state, text)]), actual, state);
   }
 });
 
@@ -198,7 +196,7 @@ test('a column that follows the key gets a fair estimate for the values in pages
   const { table, collected } = await collectRows([int, int], 73_000, row, [], { wantedRows: 10_000 });
   const years = new CollectedEstimates(table, collected, collected.rows, constantsOnly).column(1);
   assertWithin(1.5, years.distinct, 200, 'distinct years');
-  for (let year = 0; year < 200; year++) assertWithin(4, years.rowsEqual(constant(year)), 365, `year ${year}`);
+  for (let year = 0; year < 200; year++) assertWithin(4, years.rowsIn([constant(year)]), 365, `year ${year}`);
 });
 
 test('a sample estimates the row count of keys on both sides of zero', async () => {

@@ -77,7 +77,6 @@ test('the planner finds a correct plan whatever the estimates are', async (t) =>
     const column = (): ColumnEstimates => ({
       distinct: next(),
       nullRows: next(),
-      rowsEqual: next,
       rowsIn: next,
       rowsBetween: next,
       rowsLike: next,

@@ -85,7 +85,7 @@ async function runAccountStatement(
   reportIgnoredAccountClauses(session, statement);
   const group = 'options' in statement ? statement.options.resourceGroup : undefined;
   if (group !== undefined) requireGroup(session, group);
-  const { serverLocks } = session.planner.locks;
+  const { serverLocks } = session.planner.catalog;
   const { complete, made } = withRandomPasswords(session, statement);
   const changes = await serverLocks.define(session.locks.patience, () => changeAccounts(session, complete, source));
   const told = made.filter(({ account }) => changes.has(keyOfAccount(session, account)));
