@@ -4,9 +4,9 @@
  */
 
 import { sqlErrors } from '../../engine/index.ts';
-import { type DropTable, nodesOfKind, quoteIdentifier, statementSource, type TableName } from '../../parser/index.ts';
+import { type DropTable, nodesOfKind, quoteQualified, statementSource, type TableName } from '../../parser/index.ts';
 import { reportIgnoredClauses } from '../execution/ddl/compatibility/ignored-clauses.ts';
-import type { FilledTable, RowCopier } from '../execution/ddl/create-table-select.ts';
+import type { RowCopier } from '../execution/ddl/create-table-select.ts';
 import { type DdlContext, databaseFor, qualify } from '../execution/ddl/ddl-context.ts';
 import { withDdlLocks } from '../execution/ddl/ddl-locks.ts';
 import { countingOutcome, executeDdl } from '../execution/ddl/execute-ddl.ts';
@@ -14,7 +14,12 @@ import { definerOf, routineInfo } from '../execution/ddl/program-statements.ts';
 import { loggedDefinition } from '../execution/ddl/program-text.ts';
 import { showTableLike } from '../execution/ddl/show-create.ts';
 import { jobRecorderOf } from '../execution/ddl/statement-job.ts';
-import { copyIntoTable, copyWithStatement, type SessionView } from '../execution/dml/copy-into-table.ts';
+import {
+  type CopyTarget,
+  copyIntoTable,
+  copyWithStatement,
+  type SessionView,
+} from '../execution/dml/copy-into-table.ts';
 import { okOutcome } from '../execution/dml/write-outcome.ts';
 import { statementLogger } from '../schema/catalog/binlog-records.ts';
 import type { Catalog } from '../schema/catalog/catalog.ts';
@@ -73,6 +78,13 @@ function recorded(
   statement: SchemaChange,
   { definition: { source, statement: context, environment }, temporary, catalog }: DdlDispatchOptions,
 ): [SchemaChange, Pick<DdlContext, 'source' | 'statement'>] {
+  const withText = (sql: string): ReturnType<typeof recorded> => {
+    const text = Buffer.from(sql);
+    return [
+      { ...rest, start: 0, end: text.length },
+      { source: text, statement: context },
+    ];
+  };
   if (rest.kind === 'create-table-like') {
     const [from, to] = [rest.like, rest.table].map(({ schema }) => schema?.name ?? context.currentDatabase() ?? '');
     const like = temporary?.catalog.snapshot().table(from as string, rest.like.name.name);
@@ -82,12 +94,8 @@ function recorded(
         catalog.snapshot().database(to as string)?.info,
       );
       const exists = rest.ifNotExists ? 'IF NOT EXISTS ' : '';
-      const name = [rest.table.schema, rest.table.name].flatMap((part) => (part ? [quoteIdentifier(part.name)] : []));
-      const text = Buffer.from(`CREATE TABLE ${exists}${name.join('.')} ${shown}`);
-      return [
-        { ...rest, start: 0, end: text.length },
-        { source: text, statement: context },
-      ];
+      const name = quoteQualified(rest.table.schema?.name, rest.table.name.name);
+      return withText(`CREATE TABLE ${exists}${name} ${shown}`);
     }
   }
   if (rest.kind === 'create-program') {
@@ -99,22 +107,12 @@ function recorded(
         : routineInfo(definition, name.name.name, database.info.collation);
     const definer = definerOf(rest.definer, context.evaluation.session.currentUser());
     const written = statementSource(source, rest, context.evaluation.sqlMode);
-    const text = Buffer.from(loggedDefinition(rest, definer, written, routine));
-    return [
-      { ...rest, start: 0, end: text.length },
-      { source: text, statement: context },
-    ];
+    return withText(loggedDefinition(rest, definer, written, routine));
   }
   if (rest.kind !== 'drop-table' || rest.tables.length === (statement as DropTable).tables.length)
     return [rest, { source, statement: context }];
-  const names = rest.tables.map(({ schema, name }) =>
-    [...(schema === undefined ? [] : [schema]), name].map((part) => quoteIdentifier(part.name)).join('.'),
-  );
-  const text = Buffer.from(`DROP TABLE ${rest.ifExists ? 'IF EXISTS ' : ''}${names.join(', ')}`);
-  return [
-    { ...rest, start: 0, end: text.length },
-    { source: text, statement: context },
-  ];
+  const names = rest.tables.map(({ schema, name }) => quoteQualified(schema?.name, name.name));
+  return withText(`DROP TABLE ${rest.ifExists ? 'IF EXISTS ' : ''}${names.join(', ')}`);
 }
 
 /** Returns whether a new table is created from one of the session's temporary tables. */
@@ -131,7 +129,7 @@ function usesOwnTables(node: SchemaChange, { temporary, definition }: DdlDispatc
  * itself, the rows are inserted under a name that no table can have.
  */
 function viewFor(
-  { database, info: { name } }: FilledTable,
+  { database, info: { name } }: CopyTarget,
   { catalog, temporary }: DdlDispatchOptions,
 ): SessionView | undefined {
   if (temporary === undefined) return undefined;

@@ -6,6 +6,7 @@ import {
   type FieldType,
   type INTEGER_BYTES,
   type TableInfo,
+  timeText,
   unitBytes,
 } from '../../engine/index.ts';
 import { escapeQuotes } from '../../parser/index.ts';
@@ -16,7 +17,6 @@ import {
   enumText,
   realText,
   setText,
-  timeText,
 } from '../protocol/mysql/messages/value-text.ts';
 import { promotedKey } from '../schema/table/promoted-key.ts';
 

@@ -24,6 +24,7 @@ import type { DdlJob } from '../../schema/catalog/ddl-job.ts';
 import { encodeCounter } from '../../schema/catalog/id-allocator.ts';
 import { explainLostJob } from '../../schema/catalog/job-recorder.ts';
 import { refuseMerged } from '../../schema/catalog/merged-tables.ts';
+import { isSameTable } from '../../schema/catalog/meta-json.ts';
 import { autoIncrementKey, rowIdKey, tableKey } from '../../schema/catalog/meta-keys.ts';
 import { firstPage } from '../../schema/catalog/range-scans.ts';
 import { beginCopy, endCopy } from '../../schema/catalog/unfinished-changes.ts';
@@ -31,6 +32,7 @@ import { withNewRanges } from '../../schema/partition/new-ranges.ts';
 import { promotedKey } from '../../schema/table/promoted-key.ts';
 import { type RowValue, tableRules } from '../../schema/table/table-rules.ts';
 import { scanRecords } from '../../schema/table/table-scan.ts';
+import { hasExpressionDefault } from '../dml/assigned-value.ts';
 import { applyActions } from './alter-actions.ts';
 import { checkPartitionedChange, checkPartitionedReplica, withPartitioning } from './alter-partitioning.ts';
 import { restartAutoIncrement } from './auto-increment.ts';
@@ -48,13 +50,13 @@ import { checkExistingRows } from './existing-rows.ts';
 import { warnOfDuplicateIndexes, withSpatialEntries } from './index-definition.ts';
 import { isPartitionAction, managePartitions } from './manage-partitions.ts';
 import { onlineChange } from './online-change.ts';
-import { dropIndexes, isSmall, mayDropOnline, requireUnchanged } from './online-index.ts';
-import { errorOf, isSameTable, OnlineJob, tableBefore } from './online-job.ts';
+import { addedIndexes, dropIndexes, isSmall, mayDropOnline, requireUnchanged } from './online-index.ts';
+import { errorOf, OnlineJob, tableBefore } from './online-job.ts';
 import { checkOwnIndexes, checkReferences, updateReferencing } from './reference-check.ts';
 import { rowMapping, strictInsert } from './row-mapping.ts';
 import { clusteredOrder, type OrderColumn, requestedOrder, sortedKeys } from './row-order.ts';
 import { withAlteredSharding } from './sharding.ts';
-import { isVolatileDefault, needsCopy } from './stored-form.ts';
+import { needsCopy } from './stored-form.ts';
 import {
   checkAutoIncrement,
   checkColumnExpressions,
@@ -306,8 +308,8 @@ async function alterInPlace(
   before: TableInfo,
   after: TableInfo,
 ): Promise<number> {
-  const added = after.indexes.filter((index) => !before.indexes.some((old) => old.id === index.id));
-  const dropped = before.indexes.filter((index) => !after.indexes.some((next) => next.id === index.id));
+  const added = addedIndexes(before, after);
+  const dropped = addedIndexes(after, before);
   const rows = await checkExistingRows(context, database, before, after);
   const discard = (schema: SchemaEdit): void => {
     for (const index of dropped) schema.discardIndex(before, index);
@@ -453,7 +455,7 @@ function withOriginDefaults(context: DdlContext, before: TableInfo, after: Table
   if (after.columns.every((column) => old.has(column.id))) return after;
   const evaluation = strictInsert(context.statement.evaluation);
   const columns = after.columns.map((column): ColumnInfo => {
-    if (old.has(column.id) || column.generated !== undefined || isVolatileDefault(column)) return column;
+    if (old.has(column.id) || column.generated !== undefined || hasExpressionDefault(column)) return column;
     return { ...column, originDefault: originDefault(context, after, column, evaluation) ?? undefined };
   });
   return { ...after, columns };

@@ -1,7 +1,7 @@
 /** AUTO_INCREMENT handling in ALTER TABLE: numbering existing rows, and resetting the counter. */
 
 import type { ColumnInfo, Datum, TableInfo } from '../../../engine/index.ts';
-import { encodeCounter } from '../../schema/catalog/id-allocator.ts';
+import { encodeCounter, wholeId } from '../../schema/catalog/id-allocator.ts';
 import { autoIncrementKey } from '../../schema/catalog/meta-keys.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import { eachPage, scanRecords } from '../../schema/table/table-scan.ts';
@@ -23,8 +23,8 @@ export class RowNumbering {
     const isOld = before.columns.some(({ id, autoIncrement }) => autoIncrement && id === column?.id);
     this.column = isOld ? undefined : column;
     this.#keepsZero = statement.evaluation.sqlMode.noAutoValueOnZero;
-    this.#increment = wholeNumber(statement.variable('auto_increment_increment').value);
-    const offset = wholeNumber(statement.variable('auto_increment_offset').value);
+    this.#increment = wholeId(statement.variable('auto_increment_increment').value);
+    const offset = wholeId(statement.variable('auto_increment_offset').value);
     this.#offset = offset > this.#increment ? 1n : offset;
     const isStartGiven = this.column !== undefined && after.autoIncrementStart !== before.autoIncrementStart;
     this.#last = isStartGiven ? BigInt(after.autoIncrementStart - 1) : 0n;
@@ -38,7 +38,7 @@ export class RowNumbering {
   /** Returns the row's number, given its current `value` in the column. */
   valueOf(value: Datum | undefined): Datum {
     const isMissing = value === null || value === undefined || (Number(value) === 0 && !this.#keepsZero);
-    const number = isMissing ? this.#next() : wholeNumber(value);
+    const number = isMissing ? this.#next() : wholeId(value);
     if (number > this.#last) this.#last = number;
     if (!isMissing) return value;
     this.hasGenerated = true;
@@ -49,10 +49,6 @@ export class RowNumbering {
     if (this.#last < this.#offset) return this.#offset;
     return this.#last + this.#increment - ((this.#last - this.#offset) % this.#increment);
   }
-}
-
-function wholeNumber(value: Datum): bigint {
-  return typeof value === 'bigint' ? value : BigInt(Math.trunc(Number(value)));
 }
 
 /** Applies AUTO_INCREMENT = n. The next value is n, or one more than the table's largest value if that is greater. */
@@ -80,7 +76,7 @@ async function largestNumber(context: DdlContext, table: TableInfo, column: Colu
   await eachPage(scanner, context.statement.evaluation, (page) => {
     for (const { key, value } of page) {
       const [number = null] = decoder.decode(codec.handleOf(key), value, timeZone);
-      if (number !== null && wholeNumber(number) > largest) largest = wholeNumber(number);
+      if (number !== null && wholeId(number) > largest) largest = wholeId(number);
     }
   });
   return largest;

@@ -10,23 +10,15 @@ import { quoteQualified } from '../../../parser/index.ts';
 import type { OutputColumn } from '../../planning/binder/block.ts';
 import { prepareQuery } from '../../planning/binder/prepare-query.ts';
 import { binlogSettingsKey, decodeBinlogSettings, EXACT_FORMAT } from '../../schema/catalog/binlog-records.ts';
+import type { CopyTarget } from '../dml/copy-into-table.ts';
 import type { WrittenRow } from '../dml/written-rows.ts';
 import { type DdlContext, qualify } from './ddl-context.ts';
 import { storedType, withSource } from './query-column.ts';
 import { createFilledTable, createTable, dropTables, type FilledWith } from './table-statements.ts';
 
-export interface FilledTable {
-  readonly database: string;
-  readonly info: TableInfo;
-  /** True if the table is not published in the schema yet. */
-  readonly isHidden?: boolean;
-  /** Receives the inserted rows, if the binlog needs them in insertion order. */
-  readonly tell?: ((rows: readonly WrittenRow[]) => void) | undefined;
-}
-
 /** Fills the new table: `INSERT [IGNORE | REPLACE] INTO table (columns) query`, in its own transaction. */
 export type RowCopier = (
-  table: FilledTable,
+  table: CopyTarget,
   columns: readonly string[],
   select: ddl.CreateTableSelect,
 ) => Promise<number>;

@@ -11,6 +11,7 @@ import {
 import type * as ddl from '../../../parser/index.ts';
 import { checkedCollation } from '../../planning/binder/column-type.ts';
 import { checkReplicaCount, columnarReplicasOf, withColumnarReplicas } from '../../schema/catalog/columnar-replicas.ts';
+import { databaseAt } from '../../statement/default-database.ts';
 import { checkPartitionedReplica } from './alter-partitioning.ts';
 import { logColumnarReplicas, logDatabaseChange } from './compatibility/logged-table.ts';
 import { changeSchema, charsetCollation, type DdlContext, databaseFor } from './ddl-context.ts';
@@ -57,8 +58,7 @@ function databaseCollation(context: DdlContext, options: ddl.DatabaseOptions, in
 }
 
 export async function alterDatabase(context: DdlContext, node: ddl.AlterDatabase): Promise<number> {
-  const name = node.name?.name ?? context.statement.currentDatabase();
-  if (name === null || name === undefined) throw sqlErrors.noDb();
+  const name = databaseAt(node.name, context.statement.currentDatabase());
   checkDatabaseName(name);
   if (node.tiflashReplicas !== undefined) return setColumnarReplicas(context, name, node.tiflashReplicas);
   logDatabaseChange(context);

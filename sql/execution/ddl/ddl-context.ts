@@ -18,7 +18,9 @@ import type { Catalog, SchemaEdit } from '../../schema/catalog/catalog.ts';
 import type { CatalogDatabase } from '../../schema/catalog/catalog-snapshot.ts';
 import type { JobRecorder } from '../../schema/catalog/job-recorder.ts';
 import type { Policies } from '../../schema/catalog/policy-store.ts';
+import { splitAccountName } from '../../schema/privilege/account-store.ts';
 import type { StatisticsManager } from '../../schema/statistics/statistics-manager.ts';
+import { databaseAt } from '../../statement/default-database.ts';
 import type { StatementContext } from '../../statement/statement-context.ts';
 
 export interface DdlContext {
@@ -81,8 +83,7 @@ export interface QualifiedName {
 
 /** Qualifies a table name with the current database. Throws 1046 if there is none. */
 export function qualify(context: DdlContext, table: ast.TableName): QualifiedName {
-  const database = table.schema?.name ?? context.statement.currentDatabase();
-  if (database === null || database === undefined) throw sqlErrors.noDb();
+  const database = databaseAt(table.schema, context.statement.currentDatabase());
   return { database, name: table.name.name };
 }
 
@@ -90,13 +91,9 @@ export function qualify(context: DdlContext, table: ast.TableName): QualifiedNam
 export function databaseFor(schema: Pick<SchemaEdit, 'snapshot'>, context: DdlContext, name: string): CatalogDatabase {
   const found = schema.snapshot.database(name);
   if (found !== undefined) return found;
-  if (schema.snapshot.hasDatabase(name)) throw sqlErrors.dbAccessDenied(...account(context), name);
+  if (schema.snapshot.hasDatabase(name))
+    throw sqlErrors.dbAccessDenied(...splitAccountName(context.statement.evaluation.session.currentUser()), name);
   throw sqlErrors.badDb(name);
-}
-
-function account(context: DdlContext): [string, string] {
-  const [user = '', host = ''] = context.statement.evaluation.session.currentUser().split('@');
-  return [user, host];
 }
 
 export function evaluateConstant(context: DdlContext, expression: Expression): Datum {

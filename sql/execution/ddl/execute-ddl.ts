@@ -1,12 +1,12 @@
 /** Dispatches DDL statements. Data that a change makes unreachable is deleted later, in the background. */
 
 import type { TableInfo } from '../../../engine/index.ts';
-import type { TableName } from '../../../parser/index.ts';
-import { flashbackTarget } from '../../../parser/index.ts';
+import { flashbackTarget, type TableName } from '../../../parser/index.ts';
 import { preSplit } from '../../schema/table/pre-split.ts';
 import { reportIgnored } from '../../statement/compatibility.ts';
 import type { StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
 import type { SchemaChange } from '../../statement/traits.ts';
+import { okOutcome } from '../dml/write-outcome.ts';
 import { alterTable } from './alter-table.ts';
 import { createLoadedTable, createTableAsSelect, type RowCopier } from './create-table-select.ts';
 import { alterDatabase, createDatabase, dropDatabase } from './database-statements.ts';
@@ -70,7 +70,7 @@ export async function executeDdl(
     );
   }
   if (countsRows(statement)) return countingOutcome(context.statement, affectedRows);
-  return { kind: 'ok', result: { affectedRows, ...NOTHING_ELSE, info: '' } };
+  return okOutcome({ affectedRows });
 }
 
 /** Returns the table that the statement may give new key ranges, under its name before or after the statement. */
@@ -90,11 +90,9 @@ async function wantsStopwords({ statement, catalog }: DdlContext): Promise<boole
   return false;
 }
 
-const NOTHING_ELSE = { lastInsertId: 0, warnings: 0 };
-
 export function countingOutcome({ warningCount }: StatementContext, affectedRows: number): StatementOutcome {
   const info = `Records: ${affectedRows}  Duplicates: 0  Warnings: ${warningCount}`;
-  return { kind: 'ok', result: { affectedRows, ...NOTHING_ELSE, info } };
+  return okOutcome({ affectedRows, info });
 }
 
 /** Returns the table names whose columns may have changed. */
@@ -138,8 +136,6 @@ async function run(statement: SchemaChange, context: DdlContext, copier: RowCopi
     case 'alter-table':
       return alterTable(context, statement);
     case 'drop-table':
-      await dropTables(context, statement);
-      return 0;
     case 'drop-view':
       await dropTables(context, statement);
       return 0;

@@ -11,12 +11,14 @@ import {
 } from '../../../engine/index.ts';
 import type { Reader } from '../../../tikv-lite/index.ts';
 import { rowBinder } from '../../planning/binder/table-expression.ts';
+import { describeForeignKey, namedOffsets } from '../../schema/table/foreign-keys.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import { tableRules } from '../../schema/table/table-rules.ts';
 import { eachPage, isEmptyRange, scanRecords } from '../../schema/table/table-scan.ts';
+import { checksForeignKeys } from '../../schema/table/write-session.ts';
 import { unverifiedChecks } from './column-dependents.ts';
 import type { DdlContext } from './ddl-context.ts';
-import { findIndex, foreignKeyChecks } from './reference-check.ts';
+import { findIndex } from './reference-check.ts';
 
 /** The size limit of the cache of parent keys that were found. */
 const MAX_KNOWN = 10_000;
@@ -66,7 +68,7 @@ function newChecks(context: DdlContext, before: TableInfo, table: TableInfo): Ro
 }
 
 function newReferences(context: DdlContext, database: string, before: TableInfo, table: TableInfo): RowTest[] {
-  if (!foreignKeyChecks(context)) return [];
+  if (!checksForeignKeys(context.statement)) return [];
   return table.foreignKeys
     .filter(({ name }) => before.foreignKeys.every((old) => old.name !== name))
     .map((key) => referenceTest(context, database, table, key));
@@ -75,7 +77,7 @@ function newReferences(context: DdlContext, database: string, before: TableInfo,
 function referenceTest(context: DdlContext, database: string, table: TableInfo, key: ForeignKeyInfo): RowTest {
   const isSelf = key.referencedTable === table.name && key.referencedDatabase === database;
   const parent = isSelf ? table : context.catalog.snapshot().table(key.referencedDatabase, key.referencedTable);
-  const own = offsetsOf(table, key.columns);
+  const own = namedOffsets(table, key.columns);
   const known = new LruCache<Key, true>(MAX_KNOWN);
   return async (row, reader) => {
     const wanted = own.map((offset) => row[offset] ?? null);
@@ -83,14 +85,10 @@ function referenceTest(context: DdlContext, database: string, table: TableInfo, 
     const range = parent && parentRange(context, parent, key, wanted);
     if (range !== undefined && known.entries.has(range.start)) return;
     if (range === undefined || (await isEmptyRange(reader, range))) {
-      throw sqlErrors.noReferencedRow2(describeForeignKey(database, table.name, key));
+      throw sqlErrors.noReferencedRow2(describeForeignKey(database, table, key));
     }
     known.set(range.start, true);
   };
-}
-
-function offsetsOf(table: TableInfo, names: readonly string[]): number[] {
-  return names.map((name) => table.columns.findIndex((column) => column.name.toLowerCase() === name.toLowerCase()));
 }
 
 /** Returns the key range of the parent's rows or index entries with these values. */
@@ -101,7 +99,7 @@ function parentRange(
   wanted: readonly Datum[],
 ): KeyRange | undefined {
   const zone = context.statement.evaluation.timeZone;
-  const index = findIndex(parent, offsetsOf(parent, key.referencedColumns));
+  const index = findIndex(parent, namedOffsets(parent, key.referencedColumns));
   if (index === undefined) return undefined;
   const codec = tableCodec(parent);
   if (index.primary && parent.pkIsHandle) {
@@ -112,13 +110,4 @@ function parentRange(
       ? ((codec.recordPrefix + encodeHandleValues(parent, wanted, zone)) as Key)
       : codec.indexCodec(index).encodePrefix(wanted, zone),
   );
-}
-
-/** Formats the constraint as in the message of error 1452. */
-function describeForeignKey(database: string, table: string, key: ForeignKeyInfo): string {
-  const list = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(', ');
-  const qualifier = key.referencedDatabase === database ? '' : `\`${key.referencedDatabase}\`.`;
-  const onDelete = key.onDelete === 'NO ACTION' ? '' : ` ON DELETE ${key.onDelete}`;
-  const onUpdate = key.onUpdate === 'NO ACTION' ? '' : ` ON UPDATE ${key.onUpdate}`;
-  return ` (\`${database}\`.\`${table}\`, CONSTRAINT \`${key.name}\` FOREIGN KEY (${list(key.columns)}) REFERENCES ${qualifier}\`${key.referencedTable}\` (${list(key.referencedColumns)})${onDelete}${onUpdate})`;
 }

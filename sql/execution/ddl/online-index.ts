@@ -2,16 +2,21 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { type Key, keyFromBytes, keyToBytes } from '../../../base/index.ts';
-import type { IndexInfo, SchemaState, TableInfo } from '../../../engine/index.ts';
-import { hasEntryPerRow, lacksSpatialEntries } from '../../../engine/index.ts';
+import {
+  hasEntryPerRow,
+  type IndexInfo,
+  lacksSpatialEntries,
+  type SchemaState,
+  type TableInfo,
+} from '../../../engine/index.ts';
 import { TransactionError } from '../../../tikv-lite/index.ts';
 import { NO_JOB, type SchemaEdit, TableIsChanging } from '../../schema/catalog/catalog.ts';
 import type { JobWork } from '../../schema/catalog/ddl-job.ts';
-import { encodeTable } from '../../schema/catalog/meta-json.ts';
+import { encodeTable, isSameTable } from '../../schema/catalog/meta-json.ts';
 import { scanRecords } from '../../schema/table/table-scan.ts';
 import { changeSchema, type DdlContext } from './ddl-context.ts';
 import { loadIndexes } from './index-load.ts';
-import { isSameTable, type OnlineChange, type OnlineContext } from './online-job.ts';
+import type { OnlineChange, OnlineContext } from './online-job.ts';
 
 /** Returns whether the two tables differ only in ordinary secondary indexes and spatial indexes. */
 export function changesIndexesOnly(before: TableInfo, after: TableInfo): boolean {

@@ -16,7 +16,7 @@ import { TransactionError } from '../../../tikv-lite/index.ts';
 import type { Catalog, SchemaEdit } from '../../schema/catalog/catalog.ts';
 import type { DdlJob, JobWork } from '../../schema/catalog/ddl-job.ts';
 import { JobLost, type JobRecorder } from '../../schema/catalog/job-recorder.ts';
-import { decodeTable, encodeTable } from '../../schema/catalog/meta-json.ts';
+import { decodeTable, encodeTable, isSameTable } from '../../schema/catalog/meta-json.ts';
 import type { DdlContext } from './ddl-context.ts';
 import { type JobPosition, nextStep } from './job-steps.ts';
 
@@ -163,10 +163,6 @@ export class OnlineJob {
 /** The backfill reports 'write-reorganization', which writers treat as 'write-only'. */
 function enteredState({ schemaState }: DdlJob): SchemaState {
   return schemaState === 'write-reorganization' ? 'write-only' : schemaState;
-}
-
-export function isSameTable(left: TableInfo, right: TableInfo): boolean {
-  return left === right || encodeTable(left).equals(encodeTable(right));
 }
 
 export function tableBefore(job: DdlJob): TableInfo {

@@ -12,15 +12,12 @@ import {
 import type { SchemaEdit } from '../../schema/catalog/catalog.ts';
 import { ttlOf } from '../../schema/catalog/table-ttl.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
+import { namedOffsets } from '../../schema/table/foreign-keys.ts';
+import { checksForeignKeys } from '../../schema/table/write-session.ts';
 import { columnsOfText } from './column-dependents.ts';
 import { byName } from './constraint-names.ts';
 import type { DdlContext } from './ddl-context.ts';
 import { withReferencedColumns } from './foreign-key.ts';
-
-export function foreignKeyChecks(context: DdlContext): boolean {
-  const { value } = context.statement.variable('foreign_key_checks');
-  return value !== 0 && value !== 'OFF';
-}
 
 /**
  * Validates a table's foreign keys against their parents, and returns the table with them resolved. `before` is the
@@ -40,7 +37,7 @@ export function checkReferences(
     const isSelf = key.referencedTable === table.name && key.referencedDatabase === database;
     const parent = isSelf ? table : schema.table(key.referencedDatabase, key.referencedTable);
     const isNew = before?.foreignKeys.every((old) => old.name !== key.name) !== false;
-    if (parent === undefined && isNew && foreignKeyChecks(context)) {
+    if (parent === undefined && isNew && checksForeignKeys(context.statement)) {
       throw sqlErrors.fkCannotOpenParent(key.referencedTable);
     }
     const whole = withReferencedColumns(key, parent);
@@ -76,10 +73,6 @@ export function checkConstraintNames(
 
 function columnNamed(table: TableInfo, name: string): ColumnInfo | undefined {
   return table.columns.find((column) => column.name.toLowerCase() === name.toLowerCase());
-}
-
-function offsetsOf(table: TableInfo, names: readonly string[]): number[] {
-  return names.map((name) => columnNamed(table, name)?.offset ?? -1);
 }
 
 const CHANGING: ReadonlySet<ForeignKeyInfo['onDelete']> = new Set(['CASCADE', 'SET NULL', 'SET DEFAULT']);
@@ -183,9 +176,9 @@ function storedForm(type: ColumnInfo['type']): string {
 /** Throws 1553 if the change drops the index that one of the table's foreign keys needs. */
 export function checkOwnIndexes(before: TableInfo, after: TableInfo): void {
   for (const key of after.foreignKeys) {
-    if (findIndex(after, offsetsOf(after, key.columns)) !== undefined) continue;
+    if (findIndex(after, namedOffsets(after, key.columns)) !== undefined) continue;
     const old = before.foreignKeys.find(({ name }) => name === key.name);
-    const served = old && findIndex(before, offsetsOf(before, old.columns));
+    const served = old && findIndex(before, namedOffsets(before, old.columns));
     if (served !== undefined) throw sqlErrors.dropIndexFk(served.name);
   }
 }
@@ -204,8 +197,8 @@ export function updateReferencing(schema: SchemaEdit, database: string, before: 
     const foreignKeys = current.foreignKeys.map((key) => {
       if (key.referencedTable !== before.name || key.referencedDatabase !== database) return key;
       const followed = withNewNames(key, before, after, current.name);
-      const served = findIndex(before, offsetsOf(before, key.referencedColumns));
-      if (served !== undefined && findIndex(after, offsetsOf(after, followed.referencedColumns)) === undefined) {
+      const served = findIndex(before, namedOffsets(before, key.referencedColumns));
+      if (served !== undefined && findIndex(after, namedOffsets(after, followed.referencedColumns)) === undefined) {
         throw sqlErrors.dropIndexFk(served.name);
       }
       checkPair(current, followed, after);

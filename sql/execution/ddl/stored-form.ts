@@ -2,6 +2,7 @@
 
 import type { ColumnInfo, FieldType, TableInfo } from '../../../engine/index.ts';
 import { partitionFunction } from '../../schema/partition/partition-function.ts';
+import { hasExpressionDefault } from '../dml/assigned-value.ts';
 
 /** Returns whether existing values are valid for the new type without conversion, in rows and in indexes. */
 export function sameStoredFormat(old: FieldType, next: FieldType): boolean {
@@ -43,7 +44,8 @@ export function needsCopy(before: TableInfo, after: TableInfo): boolean {
   if (before.partitioning !== after.partitioning || mayMoveRows(before, after)) return true;
   return after.columns.some((column) => {
     const old = before.columns.find((candidate) => candidate.id === column.id);
-    if (old === undefined) return column.autoIncrement || column.generated !== undefined || isVolatileDefault(column);
+    if (old === undefined)
+      return column.autoIncrement || column.generated !== undefined || hasExpressionDefault(column);
     if (old.type.nullable && !column.type.nullable) return true;
     if (column.autoIncrement && !old.autoIncrement) return true;
     if ((old.generated?.text ?? '') !== (column.generated?.text ?? '')) return true;
@@ -63,11 +65,6 @@ function mayMoveRows(before: TableInfo, after: TableInfo): boolean {
 
 export function isSameType(old: FieldType, next: FieldType | undefined): boolean {
   return old.name === next?.name && old.length === next.length && old.collation === next.collation;
-}
-
-/** Returns whether the default is evaluated per row, which is true of every expression except CURRENT_TIMESTAMP. */
-export function isVolatileDefault(column: ColumnInfo): boolean {
-  return column.default.kind === 'expression' && column.default.text.startsWith('(');
 }
 
 /** Returns whether rows have the same handles in both tables. */

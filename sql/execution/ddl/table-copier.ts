@@ -22,7 +22,7 @@ import {
 import {
   type Datum,
   type Handle,
-  recordPrefix,
+  recordKey,
   recordRange,
   SqlError,
   sqlErrors,
@@ -178,7 +178,7 @@ export class TableCopier {
     if (!keepsRowId && isHidden(to)) this.#lastRowId++;
     const copied = keepsRowId ? handle : this.#target.codec.handle(values, this.#lastRowId, zone);
     await this.#target.copy(transaction, { handle: copied, values }, zone);
-    if (handlesId !== undefined) transaction.put(handleKey(handlesId, handle), Buffer.from(copied, 'latin1'));
+    if (handlesId !== undefined) transaction.put(recordKey(handlesId, handle), Buffer.from(copied, 'latin1'));
   }
 
   async #settle(): Promise<void> {
@@ -236,7 +236,7 @@ export class TableCopier {
     await this.#transact(async (transaction) => {
       let copied: readonly Handle[] = handles;
       if (handlesId !== undefined) {
-        const found = await transaction.batchGet(handles.map((handle) => handleKey(handlesId, handle)));
+        const found = await transaction.batchGet(handles.map((handle) => recordKey(handlesId, handle)));
         copied = [...found.values()].map((value) => Buffer.from(value).toString('latin1'));
         for (const key of found.keys()) transaction.delete(key);
       }
@@ -282,10 +282,6 @@ function firstOf(page: readonly KvPair[]): readonly KvPair[] {
     return i > 0 && bytes > PAGE_BYTES;
   });
   return count < 0 ? page : page.slice(0, count);
-}
-
-function handleKey(handlesId: TableId, handle: Handle): Key {
-  return (recordPrefix(handlesId) + handle) as Key;
 }
 
 function isHidden(table: TableInfo): boolean {

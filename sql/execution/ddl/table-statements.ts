@@ -18,6 +18,7 @@ import { autoIncrementKey, rowIdKey, tableKey } from '../../schema/catalog/meta-
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import { withNewRanges } from '../../schema/partition/new-ranges.ts';
 import { countFromEmpty } from '../../schema/table/table-scan.ts';
+import { checksForeignKeys } from '../../schema/table/write-session.ts';
 import type { WrittenRow } from '../dml/written-rows.ts';
 import { logCreatedTable } from './compatibility/logged-table.ts';
 import { checkedForReplicas } from './compatibility/table-checks.ts';
@@ -29,7 +30,7 @@ import { checkMayHavePartitions } from './partition-rules.ts';
 import { newOptionsPlaced } from './placement-options.ts';
 import { dropTriggersOf } from './program-statements.ts';
 import { recycleTable } from './recovery/recycle.ts';
-import { checkConstraintNames, checkReferences, checkWaitingReferences, foreignKeyChecks } from './reference-check.ts';
+import { checkConstraintNames, checkReferences, checkWaitingReferences } from './reference-check.ts';
 import { withSharding } from './sharding.ts';
 import { buildTable, checkRequiredKey, checkTableName } from './table-definition.ts';
 import { withInheritedTtl, withTtlOptions } from './ttl-options.ts';
@@ -252,7 +253,7 @@ export async function dropTables(
 function dropOne(context: DdlContext, schema: SchemaEdit, table: TableInfo, together: readonly TableInfo[]): void {
   const database = schema.snapshot.databaseOf(table);
   if (database === undefined) return;
-  if (foreignKeyChecks(context)) {
+  if (checksForeignKeys(context.statement)) {
     const users = schema.snapshot.referencing(database.info.name, table.name);
     const user = users.find((candidate) => !together.some((other) => other.id === candidate.table.id));
     if (user !== undefined) throw sqlErrors.fkCannotDropParent(table.name, user.foreignKey.name, user.table.name);
@@ -359,7 +360,7 @@ export async function truncateTable(context: DdlContext, node: ddl.TruncateTable
     refuseMerged(table);
     const users = schema.snapshot.referencing(database, name).filter((user) => user.table.id !== table.id);
     const [user] = users;
-    if (user !== undefined && foreignKeyChecks(context)) {
+    if (user !== undefined && checksForeignKeys(context.statement)) {
       throw sqlErrors.truncateIllegalFk(
         `\`${user.database}\`.\`${user.table.name}\`, CONSTRAINT \`${user.foreignKey.name}\``,
       );

@@ -2,6 +2,7 @@
 
 import { sqlErrors } from '../../../engine/index.ts';
 import type { QueryBody, QueryExpression, Select, SelectItem } from '../../../parser/index.ts';
+import { leadingSelect } from '../../planning/binder/prepare-query.ts';
 
 const MAX_NAME = 64;
 
@@ -21,7 +22,7 @@ interface NamedQuery {
  * unless the view has a column list.
  */
 export function nameColumns(query: QueryExpression, names: readonly string[], hasList: boolean): NamedQuery {
-  const items = firstSelect(query)?.items ?? [];
+  const items = leadingSelect(query)?.items ?? [];
   const wildcards = items.filter(({ kind }) => kind === 'wildcard').length;
   // With several wildcards, columns cannot be matched to items, so the names are left unchanged.
   const width = wildcards === 1 ? names.length - items.length + 1 : 1;
@@ -76,12 +77,6 @@ function freeName(column: Column, text: string, columns: readonly Column[]): str
     const name = `Name_exp_${attempt === 0 ? '' : `${attempt}_`}${text}`.slice(0, MAX_NAME);
     if (!columns.some((other) => other !== column && isSame(other, name))) return name;
   }
-}
-
-function firstSelect(body: QueryBody): Select | undefined {
-  if (body.kind === 'query') return firstSelect(body.body);
-  if (body.kind === 'set-operation') return firstSelect(body.left);
-  return body.kind === 'select' ? body : undefined;
 }
 
 function inFirstSelect<T extends QueryBody>(body: T, change: (select: Select) => Select): T;

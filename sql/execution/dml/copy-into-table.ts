@@ -24,7 +24,7 @@ export interface SessionView {
   over(schema: CatalogSnapshot): CatalogSnapshot;
 }
 
-interface CopyTarget {
+export interface CopyTarget {
   readonly database: string;
   readonly info: TableInfo;
   /** The table has not been published in the schema yet. */

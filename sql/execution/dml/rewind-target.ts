@@ -7,6 +7,7 @@ import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
 import { refuseMerged } from '../../schema/catalog/merged-tables.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import type { WrittenTable } from '../../schema/table/row-changer.ts';
+import { databaseAt } from '../../statement/default-database.ts';
 
 export interface RewindTarget extends WrittenTable {
   /** The table that had the name at the earlier time. */
@@ -23,8 +24,7 @@ export function rewindTargets(
 ): readonly RewindTarget[] {
   const seen = new Set<number>();
   return names.map(({ schema, name: { name } }) => {
-    const database = schema?.name ?? currentDatabase;
-    if (database === null) throw sqlErrors.noDb();
+    const database = databaseAt(schema, currentDatabase);
     const [table, past] = [catalog.table(database, name), earlier.table(database, name)];
     if (table === undefined) throw sqlErrors.noSuchTable(database, name);
     if (table.view !== undefined || isTemporaryTable(table)) throw sqlErrors.wrongObject(database, name, 'BASE TABLE');

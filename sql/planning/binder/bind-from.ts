@@ -11,6 +11,7 @@ import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import { missingTable } from '../../schema/catalog/virtual-schema.ts';
 import { arrayText } from '../../schema/table/array-index.ts';
 import { type CompatibilityHost, reportIgnored } from '../../statement/compatibility.ts';
+import { databaseAt } from '../../statement/default-database.ts';
 import { namedPartitions } from '../optimizer/partition-access.ts';
 import { columnOf, conjuncts } from '../plan/expressions.ts';
 import {
@@ -130,8 +131,7 @@ function bindTable(context: BindContext, block: Block, reference: ast.BaseTable)
     const cte = findCte(block.ctes, name);
     if (cte !== undefined) return bindCteReference(context, cte, alias);
   }
-  const database = reference.table.schema?.name ?? context.environment.currentDatabase;
-  if (database === null) throw sqlErrors.noDb();
+  const database = databaseAt(reference.table.schema, context.environment.currentDatabase);
   const { catalog } = context.environment;
   const virtual = catalog.virtualTable(database, name);
   if (virtual !== undefined) {

@@ -28,6 +28,7 @@ import {
 import type * as ast from '../../../parser/index.ts';
 import { textForBytes } from '../../statement/literal-collation.ts';
 import type { BindContext } from './bind-context.ts';
+import { requireCharset } from './column-type.ts';
 
 const MAX_SIGNED = 9223372036854775807n;
 
@@ -246,16 +247,10 @@ function invalidString(charset: Charset, bytes: Uint8Array): SqlError {
   return sqlErrors.invalidCharacterString(charset.name, shown.toString('hex').toUpperCase());
 }
 
-function requiredCharset(name: string): Charset {
-  const charset = findCharset(name);
-  if (charset === undefined) throw sqlErrors.unknownCharacterSet(name);
-  return charset;
-}
-
 /** Decodes the bytes in the given character set. Invalid bytes give a binary string and a warning. */
 function sentConstant(bytes: Uint8Array, charsetName: string, context: BindContext): ConstantExpression {
   if (charsetName === 'binary') return bytesConstant(bytes);
-  const charset = requiredCharset(charsetName);
+  const charset = requireCharset(charsetName);
   const text = charset.decode(inWholeUnits(bytes, charset));
   if (text !== undefined) return textConstant(text, collationOf(charsetName));
   const { errno, message } = invalidString(charset, bytes);
@@ -266,7 +261,7 @@ function sentConstant(bytes: Uint8Array, charsetName: string, context: BindConte
 /** Binds _charset x'…'. Throws if the bytes are invalid in that character set. */
 function introducedDigits(bytes: Uint8Array, name: string): ConstantExpression {
   if (name === 'binary') return bytesConstant(bytes);
-  const charset = requiredCharset(name);
+  const charset = requireCharset(name);
   const text = charset.decode(inWholeUnits(bytes, charset));
   if (text === undefined) throw invalidString(charset, bytes);
   return textConstant(text, collationOf(name));

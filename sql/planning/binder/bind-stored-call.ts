@@ -17,6 +17,7 @@ import {
 import type * as ast from '../../../parser/index.ts';
 import { KEYWORD_FUNCTIONS } from '../../../parser/index.ts';
 import { routinePrivilege } from '../../schema/privilege/program-privileges.ts';
+import { databaseAt } from '../../statement/default-database.ts';
 import type { ProgramInfo } from '../../statement/program-info.ts';
 import { columnOf, columnUids, sameExpression } from '../plan/expressions.ts';
 import type { PlanColumn, StoredCall, WaitingFunction } from '../plan/logical-plan.ts';
@@ -51,8 +52,7 @@ function returnedType(program: ProgramInfo): FieldType {
 export function bindStoredCall(binder: ExpressionBinder, node: ast.FunctionCall): Expression {
   const { context } = binder;
   const { catalog, currentDatabase, needs } = context.environment;
-  const database = node.schema?.name ?? currentDatabase;
-  if (database === null) throw sqlErrors.noDb();
+  const database = databaseAt(node.schema, currentDatabase);
   const name = `${database}.${node.name}`;
   const program = catalog.program('function', database, node.name);
   needs.push(routinePrivilege({ type: 'function', database, name: node.name }, 'EXECUTE', program));

@@ -1,6 +1,7 @@
 /** Resolves declared data types to field types, applying default lengths, character sets and MySQL's limits. */
 
 import {
+  type Charset,
   type Collation,
   type FieldType,
   fieldTypes,
@@ -241,9 +242,14 @@ function normalCharset(name: string): string {
 }
 
 export function collationForCharset(name: string, binary = false): Collation {
-  const charset = findCharset(name);
-  if (charset === undefined) throw sqlErrors.unknownCharacterSet(name);
+  const charset = requireCharset(name);
   const collation = findCollation(binary ? `${charset.name}_bin` : charset.defaultCollation);
   if (collation === undefined) throw sqlErrors.unknownCharacterSet(name);
   return collation;
+}
+
+export function requireCharset(name: string): Charset {
+  const charset = findCharset(name);
+  if (charset === undefined) throw sqlErrors.unknownCharacterSet(name);
+  return charset;
 }

@@ -3,6 +3,7 @@
 import { sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { refuseMerged } from '../../schema/catalog/merged-tables.ts';
+import { databaseAt } from '../../statement/default-database.ts';
 import { type Need, needColumn } from '../../statement/required-privileges.ts';
 import { namedPartitions } from '../optimizer/partition-access.ts';
 import { type BindContext, type PlanEnvironment, privilegeTargetOf } from './bind-context.ts';
@@ -55,8 +56,7 @@ export function insertTarget(
   verb: string,
 ): InsertTarget {
   const { environment } = context;
-  const database = name.schema?.name ?? environment.currentDatabase;
-  if (database === null) throw sqlErrors.noDb();
+  const database = databaseAt(name.schema, environment.currentDatabase);
   const table = environment.catalog.table(database, name.name.name);
   if (table === undefined) throw missingTable(environment, database, name.name.name, verb);
   refuseMerged(table);

@@ -36,7 +36,7 @@ function rangeOfKey(key: Key): KeyRange {
   return { start: key, end: nextKey(key) };
 }
 
-function isWithin(key: Key, { start, end }: KeyRange): boolean {
+export function isWithin(key: Key, { start, end }: KeyRange): boolean {
   return key >= start && (end === undefined || key < end);
 }
 

@@ -20,13 +20,14 @@ import {
   type ViewInfo,
 } from '../../../engine/index.ts';
 import { datumFromText, datumToText } from './datum-text.ts';
-import { decodePartitioning, encodePartitioning, type PartitioningJson } from './partition-json.ts';
+import {
+  decodePartitioning,
+  encodePartitioning,
+  type NameJson,
+  nameJson,
+  type PartitioningJson,
+} from './partition-json.ts';
 import { decodeType, encodeType, hasNoDefault, type TypeJson, withoutDefault } from './type-json.ts';
-
-interface NameJson {
-  readonly O: string;
-  readonly L: string;
-}
 
 interface DatabaseJson {
   readonly id: number;
@@ -140,10 +141,6 @@ const states: readonly SchemaState[] = [
   'public',
 ];
 const indexKinds: readonly IndexInfo['kind'][] = ['btree', 'hash', 'fulltext', 'spatial', 'array'];
-
-function nameJson(name: string): NameJson {
-  return { O: name, L: name.toLowerCase() };
-}
 
 function stateOf(number: number): SchemaState {
   return states[number] ?? 'none';
@@ -400,4 +397,8 @@ function decodeIndex(json: IndexJson): IndexInfo {
     comment: json.comment,
     state: stateOf(json.state),
   };
+}
+
+export function isSameTable(left: TableInfo, right: TableInfo): boolean {
+  return left === right || encodeTable(left).equals(encodeTable(right));
 }

@@ -11,7 +11,7 @@ import type {
   PartitionRule,
 } from '../../../engine/index.ts';
 
-interface NameJson {
+export interface NameJson {
   readonly O: string;
   readonly L: string;
 }
@@ -49,7 +49,7 @@ export interface PartitioningJson extends RuleJson {
 
 const METHODS: readonly PartitionRule['method'][] = ['range', 'hash', 'list', 'key'];
 
-function nameJson(name: string): NameJson {
+export function nameJson(name: string): NameJson {
   return { O: name, L: name.toLowerCase() };
 }
 

@@ -15,6 +15,7 @@ import {
 import { storedIds, type TableInfo, tableIdOfKey } from '../../../engine/index.ts';
 import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
 import { decodeProgram, type ProgramInfo } from '../../statement/program-info.ts';
+import { isWithin } from './backed-up-schema.ts';
 import { type BinlogSettings, binlogSettingsKey, decodeBinlogSettings, encodeBinlogRecord } from './binlog-records.ts';
 import type { Catalog, SchemaEdit } from './catalog.ts';
 import { parseCounter } from './id-allocator.ts';
@@ -54,10 +55,6 @@ function isKept(key: Key): boolean {
   if (key.startsWith(SERVICE)) return KEPT_SERVICE.some((prefix) => key.startsWith(prefix));
   if (key === schemaVersionKey || key === nextGlobalIdKey || key === oldestVersionKey) return false;
   return !HISTORY.some((range) => isWithin(key, range));
-}
-
-function isWithin(key: Key, { start, end }: KeyRange): boolean {
-  return key >= start && (end === undefined || key < end);
 }
 
 /** Returns the last object id that the source cluster allocated, or undefined if `pairs` does not contain it. */

@@ -17,7 +17,7 @@ import type {
   TableNeed,
   ViewNeed,
 } from '../../statement/required-privileges.ts';
-import { type Account, type AccountStore, accountName } from './account-store.ts';
+import { type Account, type AccountStore, accountName, splitAccountName } from './account-store.ts';
 import { globalPrivileges, type Privileges } from './granted.ts';
 import { routineObject } from './grants.ts';
 import {
@@ -304,8 +304,7 @@ function definerOf(definer: string, invoker: Holder, store: AccountStore): Holde
     if (!global.has('SUPER') && !global.has('SET_USER_ID')) {
       throw accessDenied(invoker, store);
     }
-    const at = definer.lastIndexOf('@');
-    throw sqlErrors.noSuchDefiner(definer.slice(0, at), definer.slice(at + 1));
+    throw sqlErrors.noSuchDefiner(...splitAccountName(definer));
   }
   return holderFor(account, store);
 }

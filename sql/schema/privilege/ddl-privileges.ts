@@ -1,20 +1,20 @@
 /** The privileges required by DDL statements. */
 
-import type {
-  AccountName,
-  AlterProgram,
-  AlterTable,
-  AlterTableAction,
-  ColumnDefinition,
-  CreateProgram,
-  DefinitionStatement,
-  TableConstraint,
-  TableName,
+import {
+  type AccountName,
+  type AlterProgram,
+  type AlterTable,
+  type AlterTableAction,
+  type ColumnDefinition,
+  type CreateProgram,
+  type DefinitionStatement,
+  flashbackTarget,
+  type TableConstraint,
+  type TableName,
 } from '../../../parser/index.ts';
-import { flashbackTarget } from '../../../parser/index.ts';
+import { databaseAt } from '../../statement/default-database.ts';
 import { type Need, NO_NEEDS } from '../../statement/required-privileges.ts';
 import {
-  databaseAt,
   eachTable,
   eachVisibleTable,
   readPrivileges,

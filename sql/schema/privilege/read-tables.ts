@@ -1,14 +1,13 @@
 /** Finds the tables that an AST reads. MySQL checks SELECT on them before anything else. */
 
-import { sqlErrors } from '../../../engine/index.ts';
 import {
   type BaseTable,
-  type Identifier,
   isLeafKind,
   type QueryExpression,
   type TableName,
   type TableQuery,
 } from '../../../parser/index.ts';
+import { databaseAt } from '../../statement/default-database.ts';
 import type { GuardedTable, TableNeed } from '../../statement/required-privileges.ts';
 
 /** Names of the common table expressions in scope. They are case-sensitive, as in the planner. */
@@ -18,13 +17,6 @@ const NOTHING: Scope = new Set();
 
 function isNode(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null && !(value instanceof Uint8Array);
-}
-
-/** Returns the database that a statement means. Throws 1046 if there is none, so that no check is skipped for lack of a name. */
-export function databaseAt(given: Identifier | undefined, current: string | null): string {
-  const database = given?.name ?? current;
-  if (database === null) throw sqlErrors.noDb();
-  return database;
 }
 
 /** Returns the table that a name stands for. Throws 1046. */

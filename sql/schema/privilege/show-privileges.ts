@@ -1,9 +1,10 @@
 /** The privileges required by SHOW and DESCRIBE. Their results are also filtered to what the account may see. */
 
 import type { AccountName, ShowStatement } from '../../../parser/index.ts';
+import { databaseAt } from '../../statement/default-database.ts';
 import { type Need, NO_NEEDS, type TableNeed } from '../../statement/required-privileges.ts';
 import { TABLE_PRIVILEGES } from './privilege-names.ts';
-import { databaseAt, eachTable, eachVisibleTable, unlessTemporary } from './read-tables.ts';
+import { eachTable, eachVisibleTable, unlessTemporary } from './read-tables.ts';
 
 const PROCESS: readonly Need[] = [{ kind: 'global', anyOf: ['PROCESS'] }];
 const BACKUP: readonly Need[] = [{ kind: 'global', anyOf: ['SUPER', 'BACKUP_ADMIN'] }];

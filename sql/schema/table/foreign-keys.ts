@@ -69,8 +69,8 @@ export class ForeignKeys {
     this.#table = table;
     this.#parents = table.foreignKeys.map((foreignKey) => {
       const parent = schema.table(foreignKey.referencedDatabase, foreignKey.referencedTable);
-      const referenced = parent === undefined ? [] : offsetsOf(parent, foreignKey.referencedColumns);
-      return { foreignKey, own: offsetsOf(table, foreignKey.columns), parent, referenced };
+      const referenced = parent === undefined ? [] : namedOffsets(parent, foreignKey.referencedColumns);
+      return { foreignKey, own: namedOffsets(table, foreignKey.columns), parent, referenced };
     });
     this.children = schema
       .referencing(database, table.name)
@@ -108,7 +108,7 @@ export class ForeignKeys {
       if (parent !== undefined && (await this.#hasParent(session, parent, referenced, wanted))) continue;
       const place = [foreignKey.referencedDatabase, foreignKey.referencedTable] as const;
       if (!session.statement.access.seesTable(...place)) throw sqlErrors.noReferencedRow();
-      throw sqlErrors.noReferencedRow2(describeKey(this.#database, this.#table, foreignKey));
+      throw sqlErrors.noReferencedRow2(describeForeignKey(this.#database, this.#table, foreignKey));
     }
   }
 
@@ -214,8 +214,8 @@ export class ForeignKeys {
 }
 
 function childKey(parent: TableInfo, { database, table, foreignKey }: ReferencingKey): ChildKey {
-  const own = offsetsOf(table, foreignKey.columns);
-  return { database, table, foreignKey, own, referenced: offsetsOf(parent, foreignKey.referencedColumns) };
+  const own = namedOffsets(table, foreignKey.columns);
+  return { database, table, foreignKey, own, referenced: namedOffsets(parent, foreignKey.referencedColumns) };
 }
 
 function nameOf({ database, foreignKey }: ChildKey): string {
@@ -228,11 +228,11 @@ function nameOf({ database, foreignKey }: ChildKey): string {
  */
 export function rowIsReferenced({ statement }: WriteSession, { database, table, foreignKey }: ChildKey): SqlError {
   if (!statement.access.seesTable(database, table.name)) return sqlErrors.rowIsReferenced();
-  return sqlErrors.rowIsReferenced2(describeKey(database, table, foreignKey));
+  return sqlErrors.rowIsReferenced2(describeForeignKey(database, table, foreignKey));
 }
 
 /** Returns MySQL's description of the constraint in errors 1451 and 1452. */
-function describeKey(database: string, table: TableInfo, key: ForeignKeyInfo): string {
+export function describeForeignKey(database: string, table: TableInfo, key: ForeignKeyInfo): string {
   const list = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(', ');
   const qualifier = key.referencedDatabase === database ? '' : `\`${key.referencedDatabase}\`.`;
   const onDelete = key.onDelete === 'NO ACTION' ? '' : ` ON DELETE ${key.onDelete}`;
@@ -240,7 +240,7 @@ function describeKey(database: string, table: TableInfo, key: ForeignKeyInfo): s
   return ` (\`${database}\`.\`${table.name}\`, CONSTRAINT \`${key.name}\` FOREIGN KEY (${list(key.columns)}) REFERENCES ${qualifier}\`${key.referencedTable}\` (${list(key.referencedColumns)})${onDelete}${onUpdate})`;
 }
 
-function offsetsOf(table: TableInfo, names: readonly string[]): number[] {
+export function namedOffsets(table: TableInfo, names: readonly string[]): number[] {
   return names.map((name) => table.columns.findIndex((column) => column.name.toLowerCase() === name.toLowerCase()));
 }
 

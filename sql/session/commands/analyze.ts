@@ -5,10 +5,14 @@ import type { AnalyzeTable, TableName } from '../../../parser/index.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import { hasKeys } from '../../schema/statistics/value-keys.ts';
 import type { Answer, Session } from '../state/session.ts';
-import { MAINTENANCE_COLUMNS, qualifiedName, wrongPartitions } from './maintenance-rows.ts';
+import {
+  MAINTENANCE_COLUMNS,
+  type MaintenanceMessage,
+  qualifiedName,
+  TABLE_ERRORS,
+  wrongPartitions,
+} from './maintenance-rows.ts';
 import { answerRows } from './rows.ts';
-
-type Message = readonly [type: string, text: string];
 
 export async function runAnalyze(session: Session, statement: AnalyzeTable, answer: Answer): Promise<void> {
   const { histogram, tables, partitions } = statement;
@@ -43,7 +47,7 @@ function checkNames(session: Session, tables: readonly TableName[]): void {
 }
 
 /** Analyzes one table and returns its result messages. */
-export async function analyzeTable(session: Session, name: TableName): Promise<readonly Message[]> {
+export async function analyzeTable(session: Session, name: TableName): Promise<readonly MaintenanceMessage[]> {
   try {
     if (isVirtual(session, name)) return [['status', 'OK']];
     const table = storedTable(session, name);
@@ -54,9 +58,6 @@ export async function analyzeTable(session: Session, name: TableName): Promise<r
     return [['Error', error.message], error.errno === 1049 ? ['error', 'Corrupt'] : ['status', 'Operation failed']];
   }
 }
-
-/** The errors for a missing database, a missing table and a view. */
-const TABLE_ERRORS: ReadonlySet<number> = new Set([1049, 1146, 1347]);
 
 function isVirtual({ planner, state }: Session, { schema, name }: TableName): boolean {
   return planner.schema().virtualTable(schema?.name ?? state.database ?? '', name.name) !== undefined;
@@ -88,7 +89,11 @@ function bucketsOf(histogram: Histogram): number {
   return histogram.action === 'update' ? (histogram.buckets ?? DEFAULT_BUCKETS) : DEFAULT_BUCKETS;
 }
 
-async function changeHistograms(session: Session, name: TableName, histogram: Histogram): Promise<readonly Message[]> {
+async function changeHistograms(
+  session: Session,
+  name: TableName,
+  histogram: Histogram,
+): Promise<readonly MaintenanceMessage[]> {
   let table: TableInfo;
   try {
     table = storedTable(session, name);
@@ -98,7 +103,7 @@ async function changeHistograms(session: Session, name: TableName, histogram: Hi
   }
   if (isTemporaryTable(table)) return [['Error', 'Cannot create histogram statistics for a temporary table.']];
   const { statistics } = session.planner;
-  const messages = new Map<string, Message>();
+  const messages = new Map<string, MaintenanceMessage>();
   const wanted = new Map<number, string>();
   for (const { name: columnName } of histogram.columns) {
     const column = table.columns.find((each) => each.name.toLowerCase() === columnName.toLowerCase());
@@ -119,7 +124,7 @@ async function changeHistograms(session: Session, name: TableName, histogram: Hi
   return [...messages].sort(([left], [right]) => (left < right ? -1 : 1)).map(([, message]) => message);
 }
 
-function droppedMessage(column: string, wasThere: boolean): Message {
+function droppedMessage(column: string, wasThere: boolean): MaintenanceMessage {
   return wasThere
     ? ['status', `Histogram statistics removed for column '${column}'.`]
     : ['Error', `No histogram statistics found for column '${column}'.`];

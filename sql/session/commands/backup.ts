@@ -5,6 +5,7 @@ import { sqlErrors } from '../../../engine/index.ts';
 import { type BackupStatement, quoteIdentifier } from '../../../parser/index.ts';
 import { ObjectRestore, type RestoredItem } from '../../execution/ddl/recovery/restored-objects.ts';
 import type { BackupRecord, Backups, LogBackupStatus, ObjectName, RestoreOptions } from '../../statement/backups.ts';
+import { databaseAt } from '../../statement/default-database.ts';
 import type { Answer, Session } from '../state/session.ts';
 import { StatementRun } from '../state/statement-run.ts';
 
@@ -12,7 +13,7 @@ const KEY_FILE = 'encryption_keyfile';
 const MEGABYTE = 1 << 20;
 const MAX_CONCURRENCY = 64;
 /** TiDB options that are ignored, because their effect is either the default or harmless to omit. */
-const PASSED_OVER: ReadonlySet<string> = new Set(['checksum', 'send_credentials_to_tikv', 'ignore_stats']);
+const IGNORED_OPTIONS: ReadonlySet<string> = new Set(['checksum', 'send_credentials_to_tikv', 'ignore_stats']);
 
 function requireBackups({ server }: Session, what: string): Backups {
   if (server.backups === undefined) throw sqlErrors.notSupportedYet(`${what} on this server`);
@@ -30,7 +31,7 @@ type Options = ReadonlyMap<string, number | string>;
 
 /** Throws error 1235 for an option that is not in `known`. Every statement takes a key file. */
 function optionsOf({ options }: BackupStatement, ...known: readonly string[]): Options {
-  const given = options.filter(({ name }) => !PASSED_OVER.has(name));
+  const given = options.filter(({ name }) => !IGNORED_OPTIONS.has(name));
   const unknown = given.find(({ name }) => name !== KEY_FILE && !known.includes(name));
   if (unknown !== undefined) throw sqlErrors.notSupportedYet(unknown.name.toUpperCase());
   return new Map(given.map(({ name, value }) => [name, value]));
@@ -59,7 +60,7 @@ export async function runBackup(session: Session, statement: BackupStatement, an
   if (action !== 'stop-log') await checkDirectory(session, target);
   if (action !== 'stop-log' && !session.access.holdsGlobally('SUPER')) {
     const failed = action === 'restore' ? sqlErrors.restoreFailed : sqlErrors.backupFailed;
-    await told(async () => backups.refuseForeignEndpoint(target, action === 'ship-log'), failed);
+    await withSqlError(async () => backups.refuseForeignEndpoint(target, action === 'ship-log'), failed);
   }
   const keyFile = await keyFileOf(session, statement);
   const common = {
@@ -71,10 +72,10 @@ export async function runBackup(session: Session, statement: BackupStatement, an
   switch (action) {
     case 'ship-log':
       optionsOf(statement);
-      await told(() => backups.shipLog(target, keyFile), sqlErrors.backupFailed);
+      await withSqlError(() => backups.shipLog(target, keyFile), sqlErrors.backupFailed);
       return session.ok(answer);
     case 'stop-log':
-      await told(() => backups.stopLog(), sqlErrors.backupFailed);
+      await withSqlError(() => backups.stopLog(), sqlErrors.backupFailed);
       return session.ok(answer);
     case 'backup': {
       const options = optionsOf(statement, 'rate_limit', 'concurrency', 'last_backup');
@@ -83,7 +84,7 @@ export async function runBackup(session: Session, statement: BackupStatement, an
       const concurrency = countIn(options, 'concurrency', MAX_CONCURRENCY);
       const sinceMs = await lastBackupIn(session, options);
       for (const name of objects ?? []) requireStored(session, name);
-      const made = await told(
+      const made = await withSqlError(
         () => backups.backUp({ ...common, objects, maxBytesPerSecond, concurrency, sinceMs }),
         sqlErrors.backupFailed,
       );
@@ -98,7 +99,7 @@ export async function runBackup(session: Session, statement: BackupStatement, an
       const warn = (message: string): void =>
         session.state.warn({ level: 'Warning', errno: sqlErrors.recoveredDifferently(message).errno, message });
       const restore = { ...common, concurrency, until, backupMs, warn };
-      const done = await told(
+      const done = await withSqlError(
         () => (objects === undefined ? backups.restore(restore) : restoreItems(session, backups, restore, items)),
         sqlErrors.restoreFailed,
       );
@@ -112,8 +113,7 @@ function itemsOf({ state }: Session, { databases, tables }: BackupStatement): re
   return [
     ...databases.map(({ name, as = name }) => ({ from: { database: name.name }, to: { database: as.name } })),
     ...tables.map(({ name, as = name }) => {
-      const database = name.schema?.name ?? state.database;
-      if (database === null) throw sqlErrors.noDb();
+      const database = databaseAt(name.schema, state.database);
       return {
         from: { database, table: name.name.name },
         to: { database: as.schema?.name ?? database, table: as.name.name },
@@ -187,7 +187,7 @@ async function timeIn(session: Session, text: string): Promise<number> {
   return Number(value) * 1000;
 }
 
-async function told<T>(work: () => Promise<T>, failed: (message: string) => Error): Promise<T> {
+async function withSqlError<T>(work: () => Promise<T>, failed: (message: string) => Error): Promise<T> {
   try {
     return await work();
   } catch (error) {
@@ -281,7 +281,7 @@ export async function showBackups(
   const backups = requireBackups(session, `SHOW ${kind.toUpperCase()}`);
   let rows: readonly string[];
   if (kind === 'backup logs status') {
-    const status = await told(() => backups.logStatus(), sqlErrors.backupFailed);
+    const status = await withSqlError(() => backups.logStatus(), sqlErrors.backupFailed);
     rows = status === undefined ? [] : [logStatusOf(status, session.server.clockHistory.skew.largeSkewMs)];
   } else {
     const wanted = kind === 'backups' ? 'backup' : 'restore';

@@ -7,6 +7,7 @@ import type { ValueOrPromise } from '../../../base/index.ts';
 import { type Batch, type Datum, type IndexInfo, SqlError, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import { type HandlerRead, type HandlerStatement, quoteIdentifier, quoteQualified } from '../../../parser/index.ts';
 import type { BoundParameter, ResultWriter } from '../../protocol/mysql/session-port.ts';
+import { databaseAt } from '../../statement/default-database.ts';
 import type { ResultColumn } from '../../statement/result.ts';
 import { CapturingWriter } from '../state/capture.ts';
 import type { OpenTable, OrderColumn, Position } from '../state/open-handlers.ts';
@@ -21,8 +22,7 @@ export function runHandler(session: Session, statement: HandlerStatement, answer
   if (read !== undefined) return readRows(session, session.handlers.get(name, session.planner), { name, read }, answer);
   if (action === 'close') session.handlers.close(name, session.planner);
   else {
-    const database = table.schema?.name ?? session.state.database;
-    if (database === null) throw sqlErrors.noDb();
+    const database = databaseAt(table.schema, session.state.database);
     session.handlers.open(name, database, session.planner.storedTable(database, table.name.name));
   }
   return session.ok(answer);

@@ -19,7 +19,7 @@ import {
   type FunctionCall,
   type LoadData,
   parse,
-  quoteIdentifier,
+  quoteQualified,
 } from '../../../parser/index.ts';
 import { type LoadBatch, LoadTotals } from '../../execution/dml/load-rows.ts';
 import { type DelimitedFormat, DelimitedReader, type RowReader } from '../../execution/files/delimited-rows.ts';
@@ -35,6 +35,7 @@ import { containsNode } from '../../planning/binder/ast-walk.ts';
 import { columnOffset } from '../../planning/binder/bind-insert.ts';
 import { isStoredCall } from '../../planning/binder/stored-calls.ts';
 import { columnLength } from '../../protocol/mysql/messages/column-definition.ts';
+import { databaseAt } from '../../statement/default-database.ts';
 import { textOptions } from '../state/client-text.ts';
 import type { Answer, Session } from '../state/session.ts';
 import type { HiddenTable } from '../state/statement-planner.ts';
@@ -77,8 +78,8 @@ async function createAndLoad(
   const { planner, plans, state } = session;
   if (statement.assignments.length > 0) throw sqlErrors.unsupportedImportOption('create_table', 'a statement with SET');
   const { schema, name } = statement.table;
-  const qualified = [...(schema === undefined ? [] : [schema]), name].map((part) => quoteIdentifier(part.name));
-  const source = Buffer.from(`CREATE TABLE ${qualified.join('.')} (${statement.newColumns})`);
+
+  const source = Buffer.from(`CREATE TABLE ${quoteQualified(schema?.name, name.name)} (${statement.newColumns})`);
   const definition = parse(source, textOptions(plans.parsing));
   if (definition.kind !== 'create-table' || definition.as !== undefined || definition.options.length > 0)
     throw sqlErrors.invalidImportOption('create_table');
@@ -133,8 +134,7 @@ async function loadParquet(session: Session, statement: Load, destination: Desti
 }
 
 function tableOf({ planner, state }: Session, { table }: LoadData): TableInfo {
-  const database = table.schema?.name ?? state.database;
-  if (database === null) throw sqlErrors.noDb();
+  const database = databaseAt(table.schema, state.database);
   const named = planner.schema().table(database, table.name.name);
   return named?.view === undefined ? planner.storedTable(database, table.name.name) : named;
 }

@@ -2,6 +2,7 @@
 
 import { sqlErrors } from '../../../engine/index.ts';
 import type { PartitionNames, TableName } from '../../../parser/index.ts';
+import { databaseAt } from '../../statement/default-database.ts';
 import type { ResultColumn } from '../../statement/result.ts';
 import type { Session } from '../state/session.ts';
 import { textColumn } from './rows.ts';
@@ -12,8 +13,7 @@ export const MAINTENANCE_COLUMNS: readonly ResultColumn[] = ['Table', 'Op', 'Msg
 
 /** Throws 1046. */
 export function qualifiedName(session: Session, table: TableName): string {
-  const schema = table.schema?.name ?? session.state.database;
-  if (schema === null) throw sqlErrors.noDb();
+  const schema = databaseAt(table.schema, session.state.database);
   return `${schema}.${table.name.name}`;
 }
 
@@ -22,13 +22,20 @@ export function wrongPartitions(
   { planner, state }: Session,
   table: TableName,
   names: PartitionNames,
-): readonly (readonly [type: string, text: string])[] | undefined {
+): readonly MaintenanceMessage[] | undefined {
   const schema = table.schema?.name ?? state.database ?? '';
   const partitioning = planner.schema().table(schema, table.name.name)?.partitioning;
-  const failed = ['status', 'Operation failed'] as const;
-  if (partitioning === undefined) return [['Error', sqlErrors.partitionMgmtOnNonpartitioned().message], failed];
+  if (partitioning === undefined)
+    return [['Error', sqlErrors.partitionMgmtOnNonpartitioned().message], OPERATION_FAILED];
   const parts = partitioning.partitions.flatMap((partition) => [partition, ...partition.subpartitions]);
   const known = new Set(parts.map(({ name }) => name.toLowerCase()));
   if (names === 'all' || names.every(({ name }) => known.has(name.toLowerCase()))) return undefined;
-  return [['Error', sqlErrors.dropPartitionNonExistent(`${schema}.${table.name.name}`).message], failed];
+  return [['Error', sqlErrors.dropPartitionNonExistent(`${schema}.${table.name.name}`).message], OPERATION_FAILED];
 }
+
+export type MaintenanceMessage = readonly [type: string, text: string];
+
+export const OPERATION_FAILED: MaintenanceMessage = ['status', 'Operation failed'];
+
+/** The errors for a missing database, a missing table and a view. */
+export const TABLE_ERRORS: ReadonlySet<number> = new Set([1049, 1146, 1347]);

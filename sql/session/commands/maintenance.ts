@@ -24,7 +24,13 @@ import { integerOf } from './dynamic-statements.ts';
 import { literalValue } from './literal-value.ts';
 import { flushTables } from './locks.ts';
 import { logged } from './logged-statements.ts';
-import { MAINTENANCE_COLUMNS, qualifiedName, wrongPartitions } from './maintenance-rows.ts';
+import {
+  MAINTENANCE_COLUMNS,
+  type MaintenanceMessage,
+  OPERATION_FAILED,
+  qualifiedName,
+  wrongPartitions,
+} from './maintenance-rows.ts';
 import { optimizeTable } from './optimize-table.ts';
 import { answerRows } from './rows.ts';
 import { checksumTables, checkTable } from './table-checks.ts';
@@ -110,7 +116,7 @@ async function runReset(session: Session, statement: ResetStatement, answer: Ans
   session.ok(answer);
 }
 
-function maintenanceText(operation: string, ofPartitions: boolean): readonly (readonly [type: string, text: string])[] {
+function maintenanceText(operation: string, ofPartitions: boolean): readonly MaintenanceMessage[] {
   if (operation === 'repair' ? !ofPartitions : operation !== 'check') {
     return [['note', `The storage engine for the table doesn't support ${operation}`]];
   }
@@ -118,29 +124,13 @@ function maintenanceText(operation: string, ofPartitions: boolean): readonly (re
 }
 
 async function runMaintenance(session: Session, statement: TableMaintenance, answer: Answer): Promise<void> {
-  const { operation, tables, options, partitions, keyCache } = statement;
+  const { operation, tables, options, keyCache } = statement;
   if (operation === 'checksum') return checksumTables(session, tables, options, answer);
   if (keyCache !== undefined && keyCache.toLowerCase() !== 'default') throw sqlErrors.unknownKeyCache(keyCache);
   const rows: Datum[][] = [];
   for (const table of tables) {
     const name = qualifiedName(session, table);
-    const missing = !(await exists(session, table));
-    if (missing)
-      rows.push(
-        [name, operation, 'Error', `Table '${name}' doesn't exist`],
-        [name, operation, 'status', 'Operation failed'],
-      );
-    else if (partitions !== undefined && wrongPartitions(session, table, partitions) !== undefined)
-      for (const [type, text] of wrongPartitions(session, table, partitions) ?? [])
-        rows.push([name, operation, type, text]);
-    else if (operation === 'optimize')
-      for (const [type, text] of await optimizeTable(session, table, partitions))
-        rows.push([name, operation, type, text]);
-    else {
-      const reads = operation === 'check' && isStored(session, table) && options.join() !== 'for upgrade';
-      const messages = reads ? await checkTable(session, table) : maintenanceText(operation, partitions !== undefined);
-      for (const [type, text] of messages) rows.push([name, operation, type, text]);
-    }
+    for (const [type, text] of await maintain(session, statement, table)) rows.push([name, operation, type, text]);
   }
   answerRows(session, MAINTENANCE_COLUMNS, rows, answer);
 }
@@ -151,7 +141,7 @@ function isStored({ planner, state }: Session, { schema, name }: TableName): boo
   return table !== undefined && table.view === undefined;
 }
 
-async function exists(session: Session, table: TableName): Promise<boolean> {
+function exists(session: Session, table: TableName): boolean {
   try {
     session.planner.fieldList(table.schema?.name ?? session.state.database, table.name.name);
     return true;
@@ -159,4 +149,18 @@ async function exists(session: Session, table: TableName): Promise<boolean> {
     reportIfBug(error);
     return false;
   }
+}
+
+async function maintain(
+  session: Session,
+  { operation, options, partitions }: TableMaintenance,
+  table: TableName,
+): Promise<readonly MaintenanceMessage[]> {
+  if (!exists(session, table))
+    return [['Error', `Table '${qualifiedName(session, table)}' doesn't exist`], OPERATION_FAILED];
+  const refusal = partitions && wrongPartitions(session, table, partitions);
+  if (refusal !== undefined) return refusal;
+  if (operation === 'optimize') return optimizeTable(session, table, partitions);
+  const reads = operation === 'check' && isStored(session, table) && options.join() !== 'for upgrade';
+  return reads ? checkTable(session, table) : maintenanceText(operation, partitions !== undefined);
 }

@@ -8,15 +8,14 @@ import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import { sqlErrorOfPd } from '../cluster/pd-errors.ts';
 import type { Session } from '../state/session.ts';
 import { analyzeTable } from './analyze.ts';
-
-type Message = readonly [type: string, text: string];
+import type { MaintenanceMessage } from './maintenance-rows.ts';
 
 /** Returns the result messages, which are InnoDB's, and a warning for each store that failed. */
 export async function optimizeTable(
   session: Session,
   name: TableName,
   partitions: PartitionNames | undefined,
-): Promise<readonly Message[]> {
+): Promise<readonly MaintenanceMessage[]> {
   const table = session.planner.schema().table(name.schema?.name ?? session.state.database ?? '', name.name.name);
   const isStored = table !== undefined && table.view === undefined && !isTemporaryTable(table);
   const failures = isStored ? await compact(session, tableRanges(table)) : [];
@@ -28,9 +27,9 @@ export async function optimizeTable(
   return [['note', note], ...failures, ['status', 'OK']];
 }
 
-async function compact(session: Session, ranges: readonly KeyRange[]): Promise<readonly Message[]> {
+async function compact(session: Session, ranges: readonly KeyRange[]): Promise<readonly MaintenanceMessage[]> {
   const { cluster, gateways, sharedPlanner } = session.server;
-  const unsupported = (what: string): readonly Message[] => {
+  const unsupported = (what: string): readonly MaintenanceMessage[] => {
     const { errno, message } = sqlErrors.notSupportedYet(`compaction by OPTIMIZE TABLE ${what}`);
     session.state.warn({ level: 'Warning', errno, message: `${message}; only the statistics were updated` });
     return [];

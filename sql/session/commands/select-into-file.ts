@@ -4,13 +4,14 @@
  */
 
 import type { NewFile, ValueOrPromise } from '../../../base/index.ts';
-import { type Batch, type Charset, findCharset, sqlErrors } from '../../../engine/index.ts';
+import { type Batch, sqlErrors } from '../../../engine/index.ts';
 import type { IntoClause, QueryExpression } from '../../../parser/index.ts';
 import { fileFormat, hasNonAsciiSeparator } from '../../execution/files/file-format.ts';
 import type { FileOutput } from '../../execution/files/file-output.ts';
 import { valueText, type Warn } from '../../execution/files/file-values.ts';
 import { OutfileRows } from '../../execution/files/outfile-rows.ts';
 import { requireFiles, type ServerFiles } from '../../execution/files/server-files.ts';
+import { requireCharset } from '../../planning/binder/column-type.ts';
 import type { ResultWriter } from '../../protocol/mysql/session-port.ts';
 import type { ResultColumn } from '../../statement/result.ts';
 import type { Answer, Session } from '../state/session.ts';
@@ -80,12 +81,6 @@ function outfileText(
     const rows = new OutfileRows(format, charset, columns, warn);
     return (batch) => rows.linesOf(batch);
   };
-}
-
-function requireCharset(name: string): Charset {
-  const charset = findCharset(name);
-  if (charset === undefined) throw sqlErrors.unknownCharacterSet(name);
-  return charset;
 }
 
 /** Concatenates the values, with a NUL byte for NULL. Like MySQL, it accepts up to two rows. */

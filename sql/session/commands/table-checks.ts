@@ -25,13 +25,10 @@ import {
 } from '../../schema/table/check-indexes.ts';
 import { RecordChecksum } from '../../schema/table/record-checksum.ts';
 import type { Answer, Session } from '../state/session.ts';
-import { qualifiedName } from './maintenance-rows.ts';
+import { qualifiedName, TABLE_ERRORS } from './maintenance-rows.ts';
 import { answerRows, resultColumn, textColumn } from './rows.ts';
 
 /** TIMESTAMP values are read as they are stored. */
-
-/** The errors for a missing database, a missing table and a view. */
-const TABLE_ERRORS: ReadonlySet<number> = new Set([1049, 1146, 1347]);
 
 /** Throws 1049, 1146, 1347. */
 function storedTable({ planner, state }: Session, { schema, name }: TableName): TableInfo {

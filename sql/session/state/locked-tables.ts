@@ -12,6 +12,7 @@ import type { LockRequest } from '../../schema/catalog/explicit-locks.ts';
 import { refuseMerged } from '../../schema/catalog/merged-tables.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import { tableAt, tablesNamed } from '../../schema/privilege/read-tables.ts';
+import { databaseAt } from '../../statement/default-database.ts';
 import type { Need } from '../../statement/required-privileges.ts';
 import { traitsOf } from '../../statement/traits.ts';
 
@@ -51,8 +52,7 @@ export function tablesToLock(
   };
   refuseMixture(named, currentDatabase);
   for (const { table, alias, mode } of named) {
-    const database = table.schema?.name ?? currentDatabase;
-    if (database === null) throw sqlErrors.noDb();
+    const database = databaseAt(table.schema, currentDatabase);
     const as = { alias: alias?.name ?? table.name.name, mode: mode === 'write' ? 'write' : 'read' } as const;
     add(database, table.name.name, as, 0);
   }

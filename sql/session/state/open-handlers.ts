@@ -2,7 +2,7 @@
 
 import { SqlError, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type { BoundParameter } from '../../protocol/mysql/session-port.ts';
-import { encodeTable } from '../../schema/catalog/meta-json.ts';
+import { isSameTable } from '../../schema/catalog/meta-json.ts';
 import type { StatementPlanner } from './statement-planner.ts';
 
 const MAX_HANDLERS = 1_024;
@@ -39,7 +39,7 @@ export class OpenHandlers {
   get(name: string, planner: StatementPlanner): OpenTable {
     const open = this.#tables.get(name.toLowerCase());
     const now = open && tableNow(planner, open);
-    if (open !== undefined && now !== undefined && isSame(open.table, now)) {
+    if (open !== undefined && now !== undefined && isSameTable(open.table, now)) {
       open.table = now;
       return open;
     }
@@ -69,8 +69,4 @@ function tableNow(planner: StatementPlanner, { database, table }: OpenTable): Ta
     if (error instanceof SqlError) return undefined;
     throw error;
   }
-}
-
-function isSame(before: TableInfo, now: TableInfo): boolean {
-  return before === now || encodeTable(before).equals(encodeTable(now));
 }

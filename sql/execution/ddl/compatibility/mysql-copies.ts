@@ -6,11 +6,12 @@
 
 import { type ColumnInfo, type TableInfo, timestampFromUtc, timestampToUtc } from '../../../../engine/index.ts';
 import type * as ddl from '../../../../parser/index.ts';
+import { checksForeignKeys } from '../../../schema/table/write-session.ts';
 import { hasZoneDependentRules } from '../../../schema/table/zone-dependence.ts';
+import { hasExpressionDefault } from '../../dml/assigned-value.ts';
 import { unverifiedChecks } from '../column-dependents.ts';
 import type { DdlContext } from '../ddl-context.ts';
-import { foreignKeyChecks } from '../reference-check.ts';
-import { isSameType, isVolatileDefault, sameStoredFormat } from '../stored-form.ts';
+import { isSameType, sameStoredFormat } from '../stored-form.ts';
 import { engineOf } from '../table-options.ts';
 import { addedColumns, keptColumns } from './table-checks.ts';
 
@@ -69,9 +70,9 @@ export function mysqlCopiesRows(context: DdlContext, before: TableInfo, after: T
     isCopyInMysql(before, after) ||
     engineOf(before) !== engineOf(after) ||
     unverifiedChecks(before, after).length > 0 ||
-    (after.foreignKeys.length > before.foreignKeys.length && foreignKeyChecks(context)) ||
+    (after.foreignKeys.length > before.foreignKeys.length && checksForeignKeys(context.statement)) ||
     (hasKey(before) && !hasKey(after)) ||
-    addedColumns(before, after).some(isVolatileDefault) ||
+    addedColumns(before, after).some(hasExpressionDefault) ||
     keptColumns(before, after).some(isRewritten)
   );
 }
@@ -97,7 +98,7 @@ export function copiesForeignKeyColumn(
   before: TableInfo,
   after: TableInfo,
 ): boolean {
-  if (!foreignKeyChecks(context) || !mysqlCopiesRows(context, before, after)) return false;
+  if (!checksForeignKeys(context.statement) || !mysqlCopiesRows(context, before, after)) return false;
   const referenced = context.catalog
     .snapshot()
     .referencing(database, before.name)

@@ -13,9 +13,10 @@ import { tableCodec } from '../../../schema/table/table-codec.ts';
 import { eachPage, scanRecords } from '../../../schema/table/table-scan.ts';
 import { hasZoneDependentRules } from '../../../schema/table/zone-dependence.ts';
 import { reportUnreplicable } from '../../../statement/compatibility.ts';
+import { hasExpressionDefault } from '../../dml/assigned-value.ts';
 import { columnsOfText } from '../column-dependents.ts';
 import type { DdlContext } from '../ddl-context.ts';
-import { isVolatileDefault, sameStoredFormat } from '../stored-form.ts';
+import { sameStoredFormat } from '../stored-form.ts';
 import { mysqlMayCopy } from './mysql-copies.ts';
 import { addedColumns, keptColumns } from './table-checks.ts';
 
@@ -89,7 +90,7 @@ function convertsAlike(from: FieldType, to: FieldType): boolean {
 export function dependsOnClock(before: TableInfo, after: TableInfo): boolean {
   return (
     hasZoneDependentRules(after) ||
-    addedColumns(before, after).some(isVolatileDefault) ||
+    addedColumns(before, after).some(hasExpressionDefault) ||
     keptColumns(before, after).some(
       ([{ type: old }, { type }]) =>
         (old.name === 'timestamp') !== (type.name === 'timestamp') ||

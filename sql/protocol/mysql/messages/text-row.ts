@@ -4,11 +4,11 @@
  */
 
 import { assertNever } from '../../../../base/index.ts';
-import { type Datum, type FieldType, isBitString, replaceUnmappedCodes } from '../../../../engine/index.ts';
+import { type Datum, type FieldType, isBitString, replaceUnmappedCodes, timeText } from '../../../../engine/index.ts';
 import type { PacketBuffer } from '../wire/packet-buffer.ts';
 import { isCharacterString } from './column-definition.ts';
 import { encoderOf, type ResultCharset, type TextEncoder } from './result-charset.ts';
-import { bitBytes, dateTimeText, decimalText, enumText, realText, setText, timeText } from './value-text.ts';
+import { bitBytes, dateTimeText, decimalText, enumText, realText, setText } from './value-text.ts';
 
 /** Appends one value that is not NULL. */
 export type ValueWriter = (out: PacketBuffer, value: NonNullable<Datum>) => void;

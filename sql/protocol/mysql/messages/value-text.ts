@@ -1,10 +1,9 @@
 /** Formats non-string values as MySQL's text protocol shows them. */
 
-import type { Decimal } from '../../../../engine/index.ts';
 import {
-  clockText,
   type DateTime,
   type Datum,
+  type Decimal,
   doubleText,
   type FieldType,
   fixedText,
@@ -29,11 +28,6 @@ export function decimalText(value: NonNullable<Datum>, type: FieldType): string 
 export function dateTimeText(value: NonNullable<Datum>, type: FieldType): string {
   const dateTime = value as DateTime;
   return type.name === 'date' ? dateTime.toDateString() : dateTime.toString(Math.max(type.scale, 0));
-}
-
-/** `[-]hh:mm:ss[.fraction]`. */
-export function timeText(micros: number, scale: number): string {
-  return micros < 0 ? `-${clockText(-micros, scale)}` : clockText(micros, scale);
 }
 
 /** A member by its 1-based number; the error value is the empty string. */

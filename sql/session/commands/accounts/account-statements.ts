@@ -21,7 +21,7 @@ import type {
 } from '../../../../parser/index.ts';
 import { changeKeys } from '../../../schema/catalog/metadata-transaction.ts';
 import { withOptions } from '../../../schema/privilege/account-options.ts';
-import { type Account, accountName, newAccount } from '../../../schema/privilege/account-store.ts';
+import { type Account, accountName, newAccount, splitAccountName } from '../../../schema/privilege/account-store.ts';
 import {
   addGrant,
   checkGrantable,
@@ -203,8 +203,7 @@ function shown(session: Session, name: AccountName): string {
 
 function current(session: Session, changes: Changes, key: string): Account | undefined {
   if (changes.has(key)) return changes.get(key);
-  const at = key.lastIndexOf('@');
-  return session.server.accounts.get(key.slice(0, at), key.slice(at + 1));
+  return session.server.accounts.get(...splitAccountName(key));
 }
 
 /** Throws error 1396 listing the offending accounts. With IF [NOT] EXISTS, adds a note for each instead. */

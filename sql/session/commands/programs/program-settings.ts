@@ -10,6 +10,7 @@ import type { CompiledProgram } from '../../../execution/program/compiled-progra
 import { AccountAccess, type SessionAccess } from '../../../schema/privilege/account-access.ts';
 import { splitAccountName } from '../../../schema/privilege/account-store.ts';
 import { routinePrivilege } from '../../../schema/privilege/program-privileges.ts';
+import { databaseAt } from '../../../statement/default-database.ts';
 import type { ProgramInfo } from '../../../statement/program-info.ts';
 import type { Session } from '../../state/session.ts';
 import { roleSettings } from '../../variables/role-settings.ts';
@@ -80,8 +81,7 @@ export function findProcedure(
   session: Session,
   { schema, name }: TableName,
 ): { readonly info: ProgramInfo; readonly fullName: string } {
-  const database = schema?.name ?? session.state.database;
-  if (database === null) throw sqlErrors.noDb();
+  const database = databaseAt(schema, session.state.database);
   const info = session.planner.schema().program('procedure', database, name.name);
   session.access.check([routinePrivilege({ type: 'procedure', database, name: name.name }, 'EXECUTE', info)]);
   const fullName = `${database}.${name.name}`;

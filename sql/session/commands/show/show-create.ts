@@ -16,6 +16,7 @@ import { type Account, accountName } from '../../../schema/privilege/account-sto
 import { grantTexts } from '../../../schema/privilege/grants.ts';
 import { listedDynamicPrivileges } from '../../../schema/privilege/privilege-names.ts';
 import { parseRoleList, roleListText, withInherited } from '../../../schema/privilege/roles.ts';
+import { databaseAt } from '../../../statement/default-database.ts';
 import type { Answer, Session } from '../../state/session.ts';
 import type { CreateText } from '../../state/statement-planner.ts';
 import { resolveAccount } from '../accounts/account-names.ts';
@@ -125,8 +126,7 @@ function createTable(
   wanted: 'create table' | 'create view',
   answer: Answer,
 ): ValueOrPromise<void> {
-  const database = table.schema?.name ?? session.state.database;
-  if (database === null) throw sqlErrors.noDb();
+  const database = databaseAt(table.schema, session.state.database);
   const text = session.planner.showCreateTable(
     database,
     table.name.name,

@@ -9,6 +9,7 @@ import { type HexRange, PdError, type PlacementState } from '../../../../pd/inde
 import { settingsText } from '../../../schema/catalog/placement-policy.ts';
 import { newestPolicies, type Policies } from '../../../schema/catalog/policy-store.ts';
 import { hexRangeOf, policyOf } from '../../../schema/placement/placed-table.ts';
+import { databaseAt } from '../../../statement/default-database.ts';
 import { sqlErrorOfPd } from '../../cluster/pd-errors.ts';
 import type { Answer, Session } from '../../state/session.ts';
 import { requestFromPd } from '../placement.ts';
@@ -120,8 +121,7 @@ class Places {
         );
       }
       case 'placement of table': {
-        const database = what.table.schema?.name ?? state.database;
-        if (database === null) throw sqlErrors.noDb();
+        const database = databaseAt(what.table.schema, state.database);
         const table = planner.schema().database(database)?.tables.get(what.table.name.name);
         if (table === undefined) throw sqlErrors.noSuchTable(database, what.table.name.name);
         return this.#ofTable(database, table, what.partition?.name);

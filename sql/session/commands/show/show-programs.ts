@@ -4,6 +4,7 @@ import { DateTime, fieldTypes, findTimeZone, identityOf, sqlErrors } from '../..
 import type { TableName } from '../../../../parser/index.ts';
 import { showCreateProgram } from '../../../execution/ddl/program-text.ts';
 import { readsRoutine, seesRoutine } from '../../../schema/privilege/program-privileges.ts';
+import { databaseAt } from '../../../statement/default-database.ts';
 import type { ProgramInfo, ProgramKind } from '../../../statement/program-info.ts';
 import type { Answer, Session } from '../../state/session.ts';
 import { answerRows, definitionColumn, resultColumn, textColumn } from '../rows.ts';
@@ -26,8 +27,7 @@ function missing(kind: ProgramKind, name: string): Error {
 
 export function showProgram(session: Session, kind: ProgramKind, named: TableName, answer: Answer): void {
   const { state, planner } = session;
-  const database = named.schema?.name ?? state.database;
-  if (database === null) throw sqlErrors.noDb();
+  const database = databaseAt(named.schema, state.database);
   const schema = planner.schema();
   if (kind === 'trigger' && !schema.hasDatabase(database)) throw sqlErrors.badDb(database);
   const program = schema.program(kind, database, named.name.name);

@@ -12,6 +12,7 @@ import {
 } from '../../../../engine/index.ts';
 import { quoteIdentifier, type ShowTarget, type TableName } from '../../../../parser/index.ts';
 import type { ClusterView, RegionStatus } from '../../../../tikv-lite/index.ts';
+import { databaseAt } from '../../../statement/default-database.ts';
 import { sqlErrorOfPd } from '../../cluster/pd-errors.ts';
 import { shownFigures } from '../../cluster/region-figures.ts';
 import { regionKeyText } from '../../cluster/region-keys.ts';
@@ -40,8 +41,7 @@ const COLUMNS = [
 
 /** Throws 1046, 1049, 1146. */
 export function tableOf(session: Session, { schema, name }: TableName): TableInfo {
-  const database = schema?.name ?? session.state.database;
-  if (database === null) throw sqlErrors.noDb();
+  const database = databaseAt(schema, session.state.database);
   return session.planner.storedTable(database, name.name);
 }
 

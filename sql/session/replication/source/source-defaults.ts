@@ -2,6 +2,7 @@
 
 import { findTimeZone, MICROS_PER_SECOND, type TimeZone } from '../../../../engine/index.ts';
 import type { SourceDefaults } from '../../../statement/source-stream.ts';
+import { offsetText } from '../../variables/ttl-settings.ts';
 import type { SourceConnection } from './source-connection.ts';
 
 /** Days in winter, in summer, and between the American and European transitions. Zones are compared on these. */
@@ -21,17 +22,11 @@ export async function readSourceDefaults(
   const [lowerCase, timeZone, systemName, ...offsets] = await connection.query(
     `SELECT @@GLOBAL.lower_case_table_names, @@GLOBAL.time_zone, @@GLOBAL.system_time_zone, ${probes.join(', ')}`,
   );
-  const systemTimeZone = ['SYSTEM', own.timeZone, offsetName(Number(offsets[0])), systemName ?? ''].find((name) => {
+  const systemTimeZone = ['SYSTEM', own.timeZone, offsetText(Number(offsets[0])), systemName ?? ''].find((name) => {
     const zone = name === 'SYSTEM' ? own.systemTimeZone : findTimeZone(name);
     return DAYS.every(
       (day, i) => zone?.offsetSecondsAt((Date.parse(day) / 1000) * MICROS_PER_SECOND) === Number(offsets[i]),
     );
   });
   return { systemTimeZone, timeZone: timeZone ?? undefined, foldsNames: lowerCase === '1' };
-}
-
-function offsetName(seconds: number): string {
-  const minutes = Math.abs(seconds) / 60;
-  const parts = [Math.floor(minutes / 60), minutes % 60].map((part) => String(part).padStart(2, '0'));
-  return `${seconds < 0 ? '-' : '+'}${parts.join(':')}`;
 }
