@@ -5,7 +5,7 @@
 
 import { type AccountActivity, StatementTotals } from '../session/monitoring/account-activity.ts';
 import type { Process } from '../session/monitoring/process-list.ts';
-import { picoseconds } from './statement-rows.ts';
+import { totalsColumns } from './statement-rows.ts';
 import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
 
 type Column = 'USER' | 'HOST';
@@ -53,22 +53,7 @@ function* statements(context: VirtualContext, ...columns: readonly Column[]): Ge
       totals.set(event, sum);
     }
     for (const [event, sum] of totals) {
-      yield {
-        ...names,
-        EVENT_NAME: event,
-        COUNT_STAR: sum.count,
-        SUM_TIMER_WAIT: picoseconds(sum.totalMs),
-        MIN_TIMER_WAIT: picoseconds(sum.leastMs),
-        AVG_TIMER_WAIT: picoseconds(sum.totalMs / sum.count),
-        MAX_TIMER_WAIT: picoseconds(sum.mostMs),
-        SUM_ERRORS: sum.errors,
-        SUM_WARNINGS: sum.warnings,
-        SUM_ROWS_AFFECTED: sum.rowsAffected,
-        SUM_ROWS_SENT: sum.rowsSent,
-        SUM_ROWS_EXAMINED: sum.rowsExamined,
-        SUM_SELECT_SCAN: sum.scans,
-        SUM_NO_INDEX_USED: sum.scans,
-      };
+      yield { ...names, EVENT_NAME: event, ...totalsColumns(sum) };
     }
   }
 }

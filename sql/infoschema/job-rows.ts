@@ -1,11 +1,9 @@
 /** The rows of information_schema.DDL_JOBS, with TiDB's columns. */
 
-import { DateTime } from '../../engine/index.ts';
 import type { DdlJob } from '../schema/catalog/ddl-job.ts';
 import { listJobs } from '../schema/catalog/job-list.ts';
-import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
+import { localTime, type RowProviders, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
 
-const MICROS = 1000;
 /** The text of these jobs is the body of a stored program. */
 const PROGRAM_JOB = / (procedure|function|trigger|event)$/;
 
@@ -24,11 +22,7 @@ async function ddlJobs(context: VirtualContext): Promise<VirtualRow[]> {
     const held = access.tablePrivileges(database, table);
     return type === 'create view' ? held.has('SHOW VIEW') : held.size > 0;
   };
-  const time = (ms: number): DateTime | null => {
-    if (ms === 0) return null;
-    const offset = evaluation.timeZone.offsetSecondsAt(ms * MICROS) * MICROS;
-    return DateTime.fromEpochMicros(Math.floor((ms + offset) / MICROS) * MICROS * MICROS) ?? null;
-  };
+
   return jobs.filter(mayKnow).map((job) => ({
     JOB_ID: job.id,
     DB_NAME: job.database,
@@ -38,9 +32,9 @@ async function ddlJobs(context: VirtualContext): Promise<VirtualRow[]> {
     SCHEMA_ID: job.databaseId,
     TABLE_ID: job.tableId,
     ROW_COUNT: job.rowCount,
-    CREATE_TIME: time(job.createMs),
-    START_TIME: time(job.startMs),
-    END_TIME: time(job.endMs),
+    CREATE_TIME: localTime(job.createMs, evaluation.timeZone),
+    START_TIME: localTime(job.startMs, evaluation.timeZone),
+    END_TIME: localTime(job.endMs, evaluation.timeZone),
     STATE: job.state,
     QUERY: mayRead(job) ? job.query : null,
   }));

@@ -4,7 +4,6 @@
  */
 
 import { chain, type Key, physicalMsOf, type Ts } from '../../base/index.ts';
-import { DateTime } from '../../engine/index.ts';
 import { hex } from '../session/cluster/region-keys.ts';
 import { lockText, tablesById } from '../session/monitoring/locks/lock-text.ts';
 import {
@@ -14,7 +13,14 @@ import {
   type TransactionReport,
 } from '../session/monitoring/locks/transaction-reports.ts';
 import { clusterTransactions } from '../session/state/cluster-transactions.ts';
-import { mayKnow, type RowProvider, type RowProviders, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
+import {
+  mayKnow,
+  type RowProvider,
+  type RowProviders,
+  timeOf,
+  type VirtualContext,
+  type VirtualRow,
+} from './virtual-rows.ts';
 
 const MAX_KEY_BYTES_IN_ID = 40;
 
@@ -26,12 +32,6 @@ function provider(
 ): RowProvider {
   return (context) =>
     chain(clusterTransactions(context.server, withLocks), (reports) => rows(reports.filter(mayKnow(context)), context));
-}
-
-/** Converts a time to the session's time zone. */
-export function timeOf(epochMs: number, { statement }: VirtualContext): DateTime | null {
-  const seconds = Math.floor(epochMs / 1000) + statement.evaluation.timeZone.offsetSecondsAt(epochMs * 1000);
-  return DateTime.fromEpochMicros(seconds * 1_000_000) ?? null;
 }
 
 function lockId(transaction: string, { mode, start }: ReportedLock): string {

@@ -4,12 +4,7 @@ import { DateTime, sqlErrors } from '../../engine/index.ts';
 import type { AuditEvent } from '../session/monitoring/logs/audit-log.ts';
 import { userHost, userOf } from '../session/monitoring/logs/logged-session.ts';
 import type { SlowStatement } from '../session/monitoring/logs/slow-log.ts';
-import { mayKnow, type RowProviders, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
-
-function timeOfMicros(micros: number, { statement }: VirtualContext): DateTime | null {
-  const offset = statement.evaluation.timeZone.offsetSecondsAt(micros);
-  return DateTime.fromEpochMicros(micros + offset * 1_000_000) ?? null;
-}
+import { mayKnow, type RowProviders, type VirtualContext, type VirtualRow, zonedTime } from './virtual-rows.ts';
 
 function serverId({ server }: VirtualContext): number {
   return server.globals.number('server_id');
@@ -20,7 +15,7 @@ async function slowLog(context: VirtualContext): Promise<VirtualRow[]> {
   return statements
     .filter(({ isForTable }) => isForTable)
     .map((entry) => ({
-      start_time: timeOfMicros(entry.at, context),
+      start_time: zonedTime(entry.at, context.statement.evaluation.timeZone),
       user_host: userHost(entry),
       query_time: Math.round(entry.tookMs * 1000),
       lock_time: 0,
@@ -37,7 +32,7 @@ async function slowLog(context: VirtualContext): Promise<VirtualRow[]> {
 
 async function generalLog(context: VirtualContext): Promise<VirtualRow[]> {
   return (await context.server.logs.general.entries()).map((entry) => ({
-    event_time: timeOfMicros(entry.at, context),
+    event_time: zonedTime(entry.at, context.statement.evaluation.timeZone),
     user_host: userHost(entry),
     thread_id: entry.connectionId,
     server_id: serverId(context),
@@ -48,7 +43,7 @@ async function generalLog(context: VirtualContext): Promise<VirtualRow[]> {
 
 function slowQueryRow(entry: SlowStatement, context: VirtualContext): VirtualRow {
   return {
-    Time: timeOfMicros(entry.at, context),
+    Time: zonedTime(entry.at, context.statement.evaluation.timeZone),
     User: userOf(entry.account),
     Host: entry.host,
     Conn_ID: entry.connectionId,

@@ -4,8 +4,8 @@ import { sqlErrors } from '../../engine/index.ts';
 import { PdError } from '../../pd/index.ts';
 import type { MemberReport } from '../session/cluster/cluster-members.ts';
 import { shownSetting } from '../session/cluster/scheduling-names.ts';
-import { localTime, uptime } from './region-rows.ts';
-import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
+import { uptime } from './region-rows.ts';
+import { localTime, type RowProviders, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
 
 const ORDER: readonly MemberReport['type'][] = ['tidb', 'pd', 'tikv', 'binlog'];
 

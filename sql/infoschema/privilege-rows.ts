@@ -6,14 +6,9 @@ import { type Account, accountName, type Grant, splitAccountName } from '../sche
 import { allPrivilegesAt, routineOf } from '../schema/privilege/grants.ts';
 import { GLOBAL_PRIVILEGES, listedDynamicPrivileges } from '../schema/privilege/privilege-names.ts';
 import type { StatementAccess } from '../statement/statement-access.ts';
-import { timeOf } from './lock-rows.ts';
-import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
+import { type RowProviders, timeOf, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
 
 const CATALOG = 'def';
-
-function grantee({ user, host }: Account): string {
-  return `'${user}'@'${host}'`;
-}
 
 function isAll(grant: Grant): boolean {
   return grant.privileges.includes('ALL PRIVILEGES');
@@ -58,41 +53,7 @@ function* userPrivileges(context: VirtualContext): Generator<VirtualRow> {
     const grant = account.grants.find((each) => levelOf(each) === 'global');
     const names = grant === undefined ? [] : expanded(grant, listed);
     for (const name of names.length === 0 ? ['USAGE'] : names) {
-      yield {
-        GRANTEE: grantee(account),
-        TABLE_CATALOG: CATALOG,
-        PRIVILEGE_TYPE: name,
-        IS_GRANTABLE: grant?.grantOption === true ? 'YES' : 'NO',
-      };
-    }
-  }
-}
-
-function* schemaPrivileges(context: VirtualContext): Generator<VirtualRow> {
-  for (const { account, grant } of grantsAt(context, 'schema')) {
-    for (const name of expanded(grant)) {
-      yield {
-        GRANTEE: grantee(account),
-        TABLE_CATALOG: CATALOG,
-        TABLE_SCHEMA: grant.schema,
-        PRIVILEGE_TYPE: name,
-        IS_GRANTABLE: grant.grantOption ? 'YES' : 'NO',
-      };
-    }
-  }
-}
-
-function* tablePrivileges(context: VirtualContext): Generator<VirtualRow> {
-  for (const { account, grant } of grantsAt(context, 'table')) {
-    for (const name of expanded(grant)) {
-      yield {
-        GRANTEE: grantee(account),
-        TABLE_CATALOG: CATALOG,
-        TABLE_SCHEMA: grant.schema,
-        TABLE_NAME: grant.object,
-        PRIVILEGE_TYPE: name,
-        IS_GRANTABLE: grant.grantOption ? 'YES' : 'NO',
-      };
+      yield privilegeRow(account, grant, name);
     }
   }
 }
@@ -101,24 +62,34 @@ function* columnPrivileges(context: VirtualContext): Generator<VirtualRow> {
   for (const { account, grant } of grantsAt(context, 'table')) {
     for (const [name, columns] of Object.entries(grant.columns)) {
       for (const column of columns) {
-        yield {
-          GRANTEE: grantee(account),
-          TABLE_CATALOG: CATALOG,
-          TABLE_SCHEMA: grant.schema,
-          TABLE_NAME: grant.object,
-          COLUMN_NAME: column,
-          PRIVILEGE_TYPE: name,
-          IS_GRANTABLE: grant.grantOption ? 'YES' : 'NO',
-        };
+        yield { ...privilegeRow(account, grant, name), COLUMN_NAME: column };
       }
     }
   }
 }
 
+function* privilegesAt(context: VirtualContext, level: Level): Generator<VirtualRow> {
+  for (const { account, grant } of grantsAt(context, level)) {
+    for (const name of expanded(grant)) yield privilegeRow(account, grant, name);
+  }
+}
+
+/** Returns a row of the *_PRIVILEGES table for the grant's level. */
+function privilegeRow({ user, host }: Account, grant: Grant | undefined, name: string): VirtualRow {
+  return {
+    GRANTEE: `'${user}'@'${host}'`,
+    TABLE_CATALOG: CATALOG,
+    ...(grant !== undefined && levelOf(grant) !== 'global' && { TABLE_SCHEMA: grant.schema }),
+    ...(grant !== undefined && levelOf(grant) === 'table' && { TABLE_NAME: grant.object }),
+    PRIVILEGE_TYPE: name,
+    IS_GRANTABLE: grant?.grantOption === true ? 'YES' : 'NO',
+  };
+}
+
 export const privilegeRows: RowProviders = {
   user_privileges: userPrivileges,
-  schema_privileges: schemaPrivileges,
-  table_privileges: tablePrivileges,
+  schema_privileges: (context) => privilegesAt(context, 'schema'),
+  table_privileges: (context) => privilegesAt(context, 'table'),
   column_privileges: columnPrivileges,
   *enabled_roles({ server, statement: { access } }) {
     const defaults = ownAccount(server, access)?.defaultRoles ?? [];
@@ -280,10 +251,10 @@ export const mysqlRows: RowProviders = {
   *role_edges({ server }) {
     for (const account of server.accounts.all()) {
       for (const { role, adminOption } of account.roles) {
-        const at = role.lastIndexOf('@');
+        const [user, host] = splitAccountName(role);
         yield {
-          FROM_HOST: role.slice(at + 1),
-          FROM_USER: role.slice(0, at),
+          FROM_HOST: host,
+          FROM_USER: user,
           TO_HOST: account.host,
           TO_USER: account.user,
           WITH_ADMIN_OPTION: adminOption ? 'Y' : 'N',
@@ -294,12 +265,12 @@ export const mysqlRows: RowProviders = {
   *default_roles({ server }) {
     for (const account of server.accounts.all()) {
       for (const role of account.defaultRoles) {
-        const at = role.lastIndexOf('@');
+        const [user, host] = splitAccountName(role);
         yield {
           HOST: account.host,
           USER: account.user,
-          DEFAULT_ROLE_HOST: role.slice(at + 1),
-          DEFAULT_ROLE_USER: role.slice(0, at),
+          DEFAULT_ROLE_HOST: host,
+          DEFAULT_ROLE_USER: user,
         };
       }
     }

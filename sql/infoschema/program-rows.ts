@@ -1,6 +1,6 @@
 /** The information_schema tables about stored programs: ROUTINES, PARAMETERS, TRIGGERS and EVENTS. */
 
-import { DateTime, type FieldType, findTimeZone, identityOf, type TimeZone } from '../../engine/index.ts';
+import { type DateTime, type FieldType, findTimeZone, identityOf, type TimeZone } from '../../engine/index.ts';
 import { returnsText } from '../execution/ddl/program-text.ts';
 import { declaredType } from '../planning/binder/bind-stored-call.ts';
 import { parsedProgram } from '../planning/binder/parsed-program.ts';
@@ -9,16 +9,14 @@ import type { ProgramInfo, ProgramKind, TriggerInfo } from '../statement/program
 import type { StatementAccess } from '../statement/statement-access.ts';
 import { characterLengths, numericPrecision } from './column-text.ts';
 import { passing } from './name-index.ts';
-import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
+import { type RowProviders, type VirtualContext, type VirtualRow, zonedTime } from './virtual-rows.ts';
 import { type ListedSchema, wantedSchemas } from './wanted-tables.ts';
 
 const CATALOG = 'def';
 const MICROS = 1_000_000;
 
 function localTime(seconds: number | undefined, zone: TimeZone): DateTime | null {
-  if (seconds === undefined) return null;
-  const micros = Math.round(seconds * MICROS);
-  return DateTime.fromEpochMicros(micros + zone.offsetSecondsAt(micros) * MICROS) ?? null;
+  return seconds === undefined ? null : zonedTime(Math.round(seconds * MICROS), zone);
 }
 
 /** The columns of the tables below that hold a program's database, and those that hold its name. */

@@ -1,13 +1,12 @@
 /** The rows of information_schema.RECYCLE_BIN: what FLASHBACK TABLE and FLASHBACK DATABASE can bring back. */
 
 import { physicalMsOf } from '../../base/index.ts';
-import { DateTime } from '../../engine/index.ts';
+import type { DateTime } from '../../engine/index.ts';
 import { readRetention } from '../../tikv-lite/index.ts';
 import { listRecycled, oldestRecoverable, type RecycledObject } from '../schema/catalog/recycle-bin.ts';
-import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
+import { type RowProviders, type VirtualContext, type VirtualRow, zonedTime } from './virtual-rows.ts';
 
 const MICROS_PER_MS = 1000;
-const MICROS_PER_SECOND = 1_000_000;
 
 /** An account sees only the objects that it could read as a whole. */
 async function recycleBin({ server, statement: { access, evaluation } }: VirtualContext): Promise<VirtualRow[]> {
@@ -19,10 +18,8 @@ async function recycleBin({ server, statement: { access, evaluation } }: Virtual
   const { lifeMs } = await readRetention(storage);
   const reader = storage.snapshot(await storage.currentTs());
   const entries = await listRecycled(reader, await oldestRecoverable(storage), mayRead);
-  const time = (ms: number): DateTime | null => {
-    const micros = (ms - clockHistory.skew.largeSkewMs) * MICROS_PER_MS;
-    return DateTime.fromEpochMicros(micros + evaluation.timeZone.offsetSecondsAt(micros) * MICROS_PER_SECOND) ?? null;
-  };
+  const time = (ms: number): DateTime | null =>
+    zonedTime((ms - clockHistory.skew.largeSkewMs) * MICROS_PER_MS, evaluation.timeZone);
   return entries.map(({ database, table, statement, ts, rows }) => ({
     TABLE_SCHEMA: database,
     TABLE_NAME: table ?? null,

@@ -4,22 +4,20 @@
  */
 
 import { type Key, type KeyRange, MIN_KEY } from '../../base/index.ts';
-import {
-  DateTime,
-  indexRanges,
-  Json,
-  type JsonNode,
-  recordRanges,
-  type TableInfo,
-  type TimeZone,
-} from '../../engine/index.ts';
+import { indexRanges, Json, type JsonNode, recordRanges, type TableInfo, type TimeZone } from '../../engine/index.ts';
 import { FLOW_KINDS, type HotRegionAnswer, PdError, type StoreBalance } from '../../pd/index.ts';
 import type { ClusterView, RegionStatus, StoreStatus } from '../../tikv-lite/index.ts';
 import { capabilitiesOf } from '../schema/catalog/storage-capabilities.ts';
 import { sqlErrorOfPd } from '../session/cluster/pd-errors.ts';
 import { shownFigures } from '../session/cluster/region-figures.ts';
 import { regionKeyHex } from '../session/cluster/region-keys.ts';
-import type { RowProvider, RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
+import {
+  localTime,
+  type RowProvider,
+  type RowProviders,
+  type VirtualContext,
+  type VirtualRow,
+} from './virtual-rows.ts';
 
 const GIB = 2 ** 30;
 /** A store's administrative state is shown as a number, and its health as a name. */
@@ -210,12 +208,6 @@ function storeRow(
     LAST_HEARTBEAT_TS: localTime(store.lastHeartbeatMs, zone),
     UPTIME: store.startedAtMs === 0 ? null : uptime(nowMs - store.startedAtMs),
   };
-}
-
-export function localTime(ms: number, zone: TimeZone): DateTime | null {
-  if (ms === 0) return null;
-  const micros = Math.floor(ms / 1000) * 1_000_000;
-  return DateTime.fromEpochMicros(micros + zone.offsetSecondsAt(micros) * 1_000_000) ?? null;
 }
 
 /** Formats a duration as Go does, such as 1h2m3s. */

@@ -5,8 +5,7 @@ import type { ChannelError } from '../session/replication/channels/channel-recor
 import { type ChannelStatus, channelStatuses } from '../session/replication/channels/channel-status.ts';
 import { ruleText } from '../session/replication/channels/replication-filter.ts';
 import { heartbeatSeconds } from '../session/replication/channels/source-settings.ts';
-import { timeOf } from './lock-rows.ts';
-import type { RowProvider, RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
+import { type RowProvider, type RowProviders, timeOf, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
 
 const RECEIVER_STATES = { Yes: 'ON', Connecting: 'CONNECTING', No: 'OFF' };
 

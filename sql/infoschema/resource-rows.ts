@@ -4,8 +4,7 @@
  */
 
 import { actionText, queryLimitText } from '../session/resource-groups/resource-group.ts';
-import { timeOf } from './lock-rows.ts';
-import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
+import { type RowProviders, timeOf, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
 
 function* resourceGroups({ server }: VirtualContext): Generator<VirtualRow> {
   const { processors, machineProcessors = processors } = server.env.host;

@@ -4,9 +4,10 @@
  */
 
 import { createHash } from 'node:crypto';
-import { DateTime } from '../../engine/index.ts';
+import type { DateTime } from '../../engine/index.ts';
+import type { StatementTotals } from '../session/monitoring/account-activity.ts';
 import type { StatementSummary } from '../session/monitoring/statement-summaries.ts';
-import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
+import { type RowProviders, type VirtualContext, type VirtualRow, zonedTime } from './virtual-rows.ts';
 
 /** performance_schema counts picoseconds. */
 export function picoseconds(milliseconds: number): bigint {
@@ -20,10 +21,7 @@ function digestOf({ text }: StatementSummary): string | null {
 /** Converts the monotonic times of summaries to the session's time zone. It reads the clocks once, so the order is kept. */
 function timeConverter({ server, statement }: VirtualContext): (monotonicMs: number) => DateTime | null {
   const originMs = server.summaries.dateOf(0);
-  return (monotonicMs) => {
-    const micros = Math.round((originMs + monotonicMs) * 1000);
-    return DateTime.fromEpochMicros(micros + statement.evaluation.timeZone.offsetSecondsAt(micros) * 1_000_000) ?? null;
-  };
+  return (monotonicMs) => zonedTime(Math.round((originMs + monotonicMs) * 1000), statement.evaluation.timeZone);
 }
 
 function* summaries(context: VirtualContext): Generator<VirtualRow> {
@@ -36,18 +34,7 @@ function* summaries(context: VirtualContext): Generator<VirtualRow> {
         return digestOf(summary);
       },
       DIGEST_TEXT: summary.text,
-      COUNT_STAR: summary.count,
-      SUM_TIMER_WAIT: picoseconds(summary.totalMs),
-      MIN_TIMER_WAIT: picoseconds(summary.leastMs),
-      AVG_TIMER_WAIT: picoseconds(summary.totalMs / summary.count),
-      MAX_TIMER_WAIT: picoseconds(summary.mostMs),
-      SUM_ERRORS: summary.errors,
-      SUM_WARNINGS: summary.warnings,
-      SUM_ROWS_AFFECTED: summary.rowsAffected,
-      SUM_ROWS_SENT: summary.rowsSent,
-      SUM_ROWS_EXAMINED: summary.rowsExamined,
-      SUM_SELECT_SCAN: summary.scans,
-      SUM_NO_INDEX_USED: summary.scans,
+      ...totalsColumns(summary),
       FIRST_SEEN: timeOf(summary.firstMs),
       LAST_SEEN: lastSeen,
       QUANTILE_95: picoseconds(summary.quantileMs(0.95)),
@@ -87,3 +74,21 @@ function forProcess(rows: (context: VirtualContext) => Iterable<VirtualRow>): Ro
 
 export const digestRows: RowProviders = { events_statements_summary_by_digest: summaries };
 export const failureRows: RowProviders = { statement_errors: forProcess(failures) };
+
+/** Returns the columns that all statement summary tables have. */
+export function totalsColumns(sum: StatementTotals): VirtualRow {
+  return {
+    COUNT_STAR: sum.count,
+    SUM_TIMER_WAIT: picoseconds(sum.totalMs),
+    MIN_TIMER_WAIT: picoseconds(sum.leastMs),
+    AVG_TIMER_WAIT: picoseconds(sum.totalMs / sum.count),
+    MAX_TIMER_WAIT: picoseconds(sum.mostMs),
+    SUM_ERRORS: sum.errors,
+    SUM_WARNINGS: sum.warnings,
+    SUM_ROWS_AFFECTED: sum.rowsAffected,
+    SUM_ROWS_SENT: sum.rowsSent,
+    SUM_ROWS_EXAMINED: sum.rowsExamined,
+    SUM_SELECT_SCAN: sum.scans,
+    SUM_NO_INDEX_USED: sum.scans,
+  };
+}

@@ -3,11 +3,11 @@
  * mysql.innodb_table_stats and mysql.innodb_index_stats. As in InnoDB, sizes are given as numbers of 16 KB pages.
  */
 
-import { DateTime, type IndexInfo, isOrderedIndex, type TableInfo } from '../../engine/index.ts';
+import { type IndexInfo, isOrderedIndex, type TableInfo } from '../../engine/index.ts';
 import { fullAccess } from '../schema/privilege/account-access.ts';
 import { histogramJson } from '../schema/statistics/histogram.ts';
 import { PAGE_BYTES, type TableSummary } from '../schema/statistics/table-summary.ts';
-import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
+import { type RowProviders, type VirtualContext, type VirtualRow, zonedTime } from './virtual-rows.ts';
 import { type Located, type NameColumns, storedTables, type Visibility } from './wanted-tables.ts';
 
 /** The statistics tables name their schema column differently. */
@@ -46,18 +46,13 @@ function* collectedTables(context: VirtualContext): Generator<Located & { readon
   }
 }
 
-function lastUpdate({ atSeconds }: TableSummary, { statement: { evaluation } }: VirtualContext): DateTime | null {
-  const micros = atSeconds * 1_000_000;
-  return DateTime.fromEpochMicros(micros + evaluation.timeZone.offsetSecondsAt(micros) * 1_000_000) ?? null;
-}
-
 function* tableStatistics(context: VirtualContext): Generator<VirtualRow> {
   for (const { schema, table, summary } of collectedTables(context)) {
     const bytes = table.indexes.reduce((sum, index) => sum + summary.indexBytes(index), 0);
     yield {
       database_name: schema,
       table_name: table.name,
-      last_update: lastUpdate(summary, context),
+      last_update: zonedTime(summary.atSeconds * 1_000_000, context.statement.evaluation.timeZone),
       n_rows: summary.rows,
       clustered_index_size: summary.dataBytes / PAGE_BYTES,
       sum_of_other_index_sizes: bytes / PAGE_BYTES,
@@ -67,7 +62,11 @@ function* tableStatistics(context: VirtualContext): Generator<VirtualRow> {
 
 function* indexStatistics(context: VirtualContext): Generator<VirtualRow> {
   for (const { schema, table, summary } of collectedTables(context)) {
-    const base = { database_name: schema, table_name: table.name, last_update: lastUpdate(summary, context) };
+    const base = {
+      database_name: schema,
+      table_name: table.name,
+      last_update: zonedTime(summary.atSeconds * 1_000_000, context.statement.evaluation.timeZone),
+    };
     const primary = table.indexes.find((index) => index.primary);
     const keys = namesOf(table, primary);
     const rows = (name: string, names: readonly string[], index: IndexInfo | undefined): VirtualRow[] => {

@@ -1,12 +1,12 @@
 /** The rows of information_schema.TABLES. Statistics and AUTO_INCREMENT counters are read only if they are selected. */
 
 import type { ValueOrPromise } from '../../base/index.ts';
-import { DateTime, type Datum, sqlErrors, type TableInfo, type TimeZone } from '../../engine/index.ts';
+import { type Datum, sqlErrors, type TableInfo } from '../../engine/index.ts';
 import { createOptions, engineOf, rowFormatOf, shardingInfo } from '../execution/ddl/table-options.ts';
 import { isViewValid } from '../execution/ddl/view-references.ts';
 import { policyOf } from '../schema/placement/placed-table.ts';
 import type { TableSummary } from '../schema/statistics/table-summary.ts';
-import { type ColumnFunctions, rowBuilder, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
+import { type ColumnFunctions, localTime, rowBuilder, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
 import { findTable, indexesOf, type Located, wantedTables } from './wanted-tables.ts';
 
 /** The AUTO_INCREMENT counters of this many tables are read concurrently, so that they share a round trip to a store. */
@@ -21,12 +21,6 @@ interface DescribedTable extends Located {
   readonly type: 'BASE TABLE' | 'VIEW' | 'SYSTEM VIEW';
   readonly sizes: Sizes;
   readonly nextId: bigint | null;
-}
-
-function localTime(seconds: number, zone: TimeZone): DateTime | null {
-  if (seconds === 0) return null;
-  const micros = seconds * 1_000_000;
-  return DateTime.fromEpochMicros(micros + zone.offsetSecondsAt(micros) * 1_000_000) ?? null;
 }
 
 /**
@@ -67,7 +61,7 @@ const TABLES: ColumnFunctions<DescribedTable> = {
   DATA_FREE: ofBaseTable(() => 0),
   AUTO_INCREMENT: ofBaseTable(({ nextId }) => nextId),
   CREATE_TIME: ({ type, table }, { statement }) =>
-    type === 'SYSTEM VIEW' ? null : localTime(table.createTime, statement.evaluation.timeZone),
+    type === 'SYSTEM VIEW' ? null : localTime(table.createTime * 1000, statement.evaluation.timeZone),
   TABLE_COLLATION: ofBaseTable(({ table }) => table.collation),
   CREATE_OPTIONS: ofBaseTable(({ table }) => createOptions(table)),
   TABLE_COMMENT: ({ type, schema, table, isVirtual }, context) => {

@@ -4,8 +4,7 @@ import { type Datum, identityOf, parseDateTime } from '../../engine/index.ts';
 import { readTtlHistory, readTtlStatuses, type TtlJob } from '../background/ttl-records.ts';
 import { whyTtlIsPaused } from '../background/ttl-scheduler.ts';
 import { ttlOf, whyInactive } from '../schema/catalog/table-ttl.ts';
-import { timeOf } from './lock-rows.ts';
-import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
+import { type RowProviders, timeOf, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
 
 function cutoffOf({ cutoff }: TtlJob): Datum {
   return parseDateTime(cutoff, { zeroDate: true, zeroInDate: true, invalidDates: true })?.value ?? null;

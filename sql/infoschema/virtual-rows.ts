@@ -1,7 +1,7 @@
 /** Row providers for virtual tables. A provider returns records keyed by column name, in scan order. */
 
 import type { ValueOrPromise } from '../../base/index.ts';
-import type { ColumnInfo, Datum, TableInfo } from '../../engine/index.ts';
+import { type ColumnInfo, DateTime, type Datum, type TableInfo, type TimeZone } from '../../engine/index.ts';
 import type { CatalogSnapshot } from '../schema/catalog/catalog-snapshot.ts';
 import type { PushedFilters } from '../schema/catalog/virtual-schema.ts';
 import type { StatisticsManager } from '../schema/statistics/statistics-manager.ts';
@@ -115,4 +115,19 @@ function setMask(text: string, elements: readonly string[]): number {
     if (at >= 0) mask += 2 ** at;
   }
   return mask;
+}
+
+/** Converts an instant to the wall clock time of a zone. */
+export function zonedTime(micros: number, zone: TimeZone): DateTime | null {
+  return DateTime.fromEpochMicros(micros + zone.offsetSecondsAt(micros) * 1_000_000) ?? null;
+}
+
+/** Returns the time in the session's zone, in whole seconds. */
+export function timeOf(epochMs: number, { statement }: VirtualContext): DateTime | null {
+  return zonedTime(Math.floor(epochMs / 1000) * 1_000_000, statement.evaluation.timeZone);
+}
+
+/** Like `timeOf`, where 0 stands for an unknown time. */
+export function localTime(epochMs: number, zone: TimeZone): DateTime | null {
+  return epochMs === 0 ? null : zonedTime(Math.floor(epochMs / 1000) * 1_000_000, zone);
 }
