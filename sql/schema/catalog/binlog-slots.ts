@@ -7,7 +7,7 @@
 import { type Key, type KeyRange, keyOf, prefixRange } from '../../../base/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
 import type { LogFile, LogPosition } from '../../statement/binary-log.ts';
-import { firstPage } from './range-scans.ts';
+import { scanLatest } from './range-scans.ts';
 
 const PREFIX = 'mshoal:binlog:slot:';
 const SLOTS: KeyRange = prefixRange(keyOf(PREFIX));
@@ -96,8 +96,7 @@ export function decodeSlot(value: Uint8Array): BinlogSlot {
 
 /** Returns all slots by name. */
 export async function readSlots(storage: Storage): Promise<ReadonlyMap<string, BinlogSlot>> {
-  const scanner = storage.snapshot(await storage.currentTs()).scan(SLOTS, { limit: MAX_SLOTS });
-  const pairs = await firstPage(scanner, MAX_SLOTS);
+  const pairs = await scanLatest(storage, SLOTS);
   return new Map(
     pairs.map(({ key, value }) => [Buffer.from(key, 'latin1').toString().slice(PREFIX.length), decodeSlot(value)]),
   );

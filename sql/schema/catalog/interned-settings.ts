@@ -7,7 +7,7 @@
 import { type Key, type KeyRange, keyOf, LruCache, prefixRange, reportIfBug } from '../../../base/index.ts';
 import { MAX_SESSION_KIND, type Reader, type Storage } from '../../../tikv-lite/index.ts';
 import { inTransaction } from './metadata-transaction.ts';
-import { firstPage } from './range-scans.ts';
+import { scanAll } from './range-scans.ts';
 
 const PREFIX = 'mshoal:binlog:session:';
 const KINDS: KeyRange = prefixRange(keyOf(PREFIX));
@@ -36,8 +36,7 @@ export function decodeSessionKind(value: Uint8Array): SessionSettings {
 
 /** Returns all interned settings by number. */
 export async function readSessionKinds(reader: Reader): Promise<ReadonlyMap<number, SessionSettings>> {
-  const scanner = reader.scan(KINDS, { limit: MAX_SESSION_KIND });
-  const pairs = await firstPage(scanner, MAX_SESSION_KIND);
+  const pairs = await scanAll(reader, KINDS);
   return new Map(pairs.map(({ key, value }) => [sessionKindOfKey(key) ?? 0, decodeSessionKind(value)]));
 }
 

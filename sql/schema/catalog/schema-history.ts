@@ -23,12 +23,11 @@ import {
   schemaTimeKey,
 } from './meta-keys.ts';
 import { changeKeys } from './metadata-transaction.ts';
-import { firstPage } from './range-scans.ts';
+import { scanAll } from './range-scans.ts';
 
 const KEPT_VERSIONS = 4096;
 /** The maximum number of old versions that one change prunes, so that a long history is deleted in small steps. */
 const FORGOTTEN_AT_ONCE = 4;
-const MAX_NEEDS = 64;
 /**
  * DROP DATABASE can touch any number of tables. A diff that exceeds the maximum value size is split into parts of this
  * size.
@@ -150,9 +149,8 @@ export async function forgetOldVersions(transaction: Transaction, newest: number
 }
 
 async function oldestNeed(reader: Reader): Promise<bigint | undefined> {
-  const scanner = reader.scan(historyNeeds, {});
   let oldest: bigint | undefined;
-  for (const { value } of await firstPage(scanner, MAX_NEEDS)) {
+  for (const { value } of await scanAll(reader, historyNeeds)) {
     const since = parseCounter(value);
     if (oldest === undefined || since < oldest) oldest = since;
   }

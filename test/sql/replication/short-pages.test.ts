@@ -1,0 +1,20 @@
+/** Tests that the binlog's metadata is read completely when a scan returns short pages, as at a region boundary. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { keyOf } from '../../../base/index.ts';
+import { readSessionKinds } from '../../../sql/schema/catalog/interned-settings.ts';
+import type { Reader } from '../../../tikv-lite/index.ts';
+
+test('all interned session settings are read when each page has one record', async () => {
+  const pairs = ['001', '002'].map((number) => ({
+    key: keyOf(`mshoal:binlog:session:${number}`),
+    value: Buffer.from('{}'),
+  }));
+  const reader: Reader = {
+    get: () => undefined,
+    batchGet: () => new Map(),
+    scan: () => ({ next: () => pairs.splice(0, 1), close: () => undefined }),
+  };
+  assert.deepEqual([...(await readSessionKinds(reader)).keys()], [1, 2]);
+});
