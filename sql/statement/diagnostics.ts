@@ -12,7 +12,7 @@ export interface DiagnosticsMark {
   readonly errors: number;
 }
 
-const NOTHING_SAID: DiagnosticsMark = { kept: 0, warnings: 0, errors: 0 };
+const EMPTY_MARK: DiagnosticsMark = { kept: 0, warnings: 0, errors: 0 };
 
 export class Diagnostics {
   warnings: SqlWarning[] = [];
@@ -36,7 +36,7 @@ export class Diagnostics {
 
   /** Returns the current state, for `returnTo`. */
   mark(): DiagnosticsMark {
-    if (this.warningCount === 0) return NOTHING_SAID;
+    if (this.warningCount === 0) return EMPTY_MARK;
     return { kept: this.warnings.length, warnings: this.warningCount, errors: this.errorCount };
   }
 

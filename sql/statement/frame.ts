@@ -11,8 +11,8 @@ import { requireHeap } from './heap-headroom.ts';
 /**
  * The free heap is checked after this many bytes or time slices, because not all of a statement's memory is tracked.
  */
-const HEAP_LOOK_BYTES = 1024 * 1024;
-const HEAP_LOOK_SLICES = 2;
+const HEAP_CHECK_BYTES = 1024 * 1024;
+const HEAP_CHECK_SLICES = 2;
 
 /** The maximum nesting depth of statements. Exceeding it gives error 1436. */
 const MAX_DEPTH = 128;
@@ -45,7 +45,7 @@ export class Frame implements MemoryTracker {
   /** Has this frame's deadline. Only the outermost frame's task yields. */
   readonly #task: Task;
   #memoryBytes = 0;
-  #slicesAtHeapLook = 0;
+  #slicesAtHeapCheck = 0;
 
   /** Throws 1436. */
   constructor(host: FrameHost, parameters: readonly Datum[], deadlineMs: number, parent?: Frame) {
@@ -68,13 +68,13 @@ export class Frame implements MemoryTracker {
     this.#host.checkKilled();
     for (let frame: Frame | undefined = this; frame !== undefined; frame = frame.parent) {
       frame.#task.checkDeadline();
-      if (frame.#task.slices - frame.#slicesAtHeapLook >= HEAP_LOOK_SLICES) frame.#checkHeap();
+      if (frame.#task.slices - frame.#slicesAtHeapCheck >= HEAP_CHECK_SLICES) frame.#checkHeap();
     }
   }
 
   #checkHeap(): void {
-    this.#slicesAtHeapLook = this.#task.slices;
-    requireHeap(this.#host.env.host, HEAP_LOOK_BYTES);
+    this.#slicesAtHeapCheck = this.#task.slices;
+    requireHeap(this.#host.env.host, HEAP_CHECK_BYTES);
   }
 
   /** Marks the deadline as passed regardless of the clock, because timers may fire early. */
@@ -97,7 +97,7 @@ export class Frame implements MemoryTracker {
     if (this.parent === undefined) {
       const { memory, statementMemoryBytes } = this.#host.server;
       if (this.#memoryBytes + bytes > statementMemoryBytes) throw sqlErrors.outOfMemory(bytes);
-      if ((this.#memoryBytes % HEAP_LOOK_BYTES) + bytes >= HEAP_LOOK_BYTES) requireHeap(this.#host.env.host, bytes);
+      if ((this.#memoryBytes % HEAP_CHECK_BYTES) + bytes >= HEAP_CHECK_BYTES) requireHeap(this.#host.env.host, bytes);
       memory.consume(bytes);
     } else this.parent.consume(bytes);
     this.#memoryBytes += bytes;

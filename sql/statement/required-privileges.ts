@@ -120,7 +120,7 @@ export interface AccountNeed {
 }
 
 /** Requires SYSTEM_USER if the account (user@host) has it (error 1227). */
-export interface SystemUserNeed {
+export interface SystemUserRequirement {
   readonly kind: 'system-user';
   readonly account: string;
 }
@@ -167,7 +167,7 @@ export type Need =
   | RoutineNeed
   | SelfNeed
   | AccountNeed
-  | SystemUserNeed
+  | SystemUserRequirement
   | DefinerNeed
   | RoleAdminNeed
   | ProxyNeed

@@ -164,9 +164,9 @@ function dropColumn(draft: TableDraft, action: ActionOf<'drop-column'>): void {
 function changeColumn(context: DdlContext, draft: TableDraft, action: ddl.AlterTableAction): BuiltColumn | undefined {
   switch (action.kind) {
     case 'modify-column':
-      return defineAnew(context, draft, action.column.name.name, action);
+      return redefineColumn(context, draft, action.column.name.name, action);
     case 'change-column':
-      return defineAnew(context, draft, action.from.name, action);
+      return redefineColumn(context, draft, action.from.name, action);
     case 'rename-column':
       checkName(action.to.name);
       draft.replace({ ...draft.original(action.from.name), name: action.to.name });
@@ -198,7 +198,7 @@ function namedNow(draft: TableDraft, name: string): ColumnInfo {
   return column;
 }
 
-function defineAnew(
+function redefineColumn(
   context: DdlContext,
   draft: TableDraft,
   from: string,

@@ -1,8 +1,7 @@
 /** Determines which tables a DDL statement must lock, and runs it under those metadata locks. */
 
 import { identityOf, sqlErrors, type TableInfo } from '../../../engine/index.ts';
-import type { AlterTableAction, TableName } from '../../../parser/index.ts';
-import { flashbackTarget } from '../../../parser/index.ts';
+import { type AlterTableAction, flashbackTarget, type TableName } from '../../../parser/index.ts';
 import { type Catalog, TableIsChanging } from '../../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
 import type { TableWait } from '../../schema/catalog/metadata-locks.ts';
@@ -77,7 +76,7 @@ function tableIds(statement: SchemaChange, catalog: Catalog, context: StatementC
 export type WithoutWriters = <T>(change: () => Promise<T>) => Promise<T>;
 
 /** Returns true for statements that decide themselves when to block writers. */
-function choosesItsMoment({ kind }: SchemaChange): boolean {
+function blocksWritersItself({ kind }: SchemaChange): boolean {
   return kind === 'alter-table' || kind === 'alter-database' || kind === 'create-index' || kind === 'drop-index';
 }
 
@@ -144,7 +143,8 @@ async function withTableLocks<T>(
       return await withNamedTables(
         locks,
         (ids, locked) => catalog.withDefinitions(ids, wait, locked),
-        () => (choosesItsMoment(statement) ? change(withoutWriters) : withoutWriters(() => change((alone) => alone()))),
+        () =>
+          blocksWritersItself(statement) ? change(withoutWriters) : withoutWriters(() => change((alone) => alone())),
       );
     } catch (error) {
       if (!(error instanceof TableIsChanging)) throw error;

@@ -58,9 +58,9 @@ import { TableWriter } from '../../schema/table/table-writer.ts';
 /** The number of rows per read. */
 const PAGE_ROWS = 1024;
 /** The size limits of one ingested batch, and the number of batches in flight. */
-const PIECE = 1024;
-const PIECE_BYTES = 64 * 1024;
-const MAX_UNDER_WAY = 8;
+const BATCH_ENTRIES = 1024;
+const BATCH_BYTES = 64 * 1024;
+const MAX_IN_FLIGHT = 8;
 /** A window is halved after each conflict, down to this size. */
 const MIN_WINDOW_ROWS = 16;
 const ROW_TRANSACTION_BYTES = 1 << 20;
@@ -86,9 +86,9 @@ export async function loadIndexes(
   for (const { id } of [first, ...others])
     await isEmptyRange(storage.snapshot(await storage.currentTs()), indexRange(table.id, id));
   let rows = 0;
-  const loadOf = (index: IndexInfo): WindowLoader =>
-    new WindowLoader({ ...load, reached: (inWindow) => load.reached?.(rows + inWindow) }, table, index);
-  const finish = async (window: Window): Promise<void> => {
+  const loadOf = (index: IndexInfo): RangeLoader =>
+    new RangeLoader({ ...load, reached: (inWindow) => load.reached?.(rows + inWindow) }, table, index);
+  const finish = async (window: LoadedRange): Promise<void> => {
     if (!(await window.isCommitted)) await loadOf(first).loadAll(window.range, window.rows >> 1);
     for (const index of others) await loadOf(index).loadAll(window.range);
     rows += window.rows;
@@ -105,7 +105,7 @@ export async function loadIndexes(
   return rows;
 }
 
-interface Window {
+interface LoadedRange {
   readonly range: KeyRange;
   readonly rows: number;
   /** The key at which the next window starts, or undefined after the last one. */
@@ -114,7 +114,7 @@ interface Window {
   readonly isCommitted: Promise<boolean>;
 }
 
-class WindowLoader {
+class RangeLoader {
   readonly #load: IndexLoad;
   readonly #writer: TableWriter;
   readonly #index: IndexCodec;
@@ -128,14 +128,14 @@ class WindowLoader {
   /** Loads a range window by window, and repeats each window that conflicts with fewer rows. */
   async loadAll({ start, end }: KeyRange, maxRows = Number.POSITIVE_INFINITY): Promise<void> {
     for (let from: Key | undefined = start, limit = maxRows; from !== undefined; ) {
-      const window: Window = await this.load({ start: from, end }, Math.max(MIN_WINDOW_ROWS, limit));
+      const window: LoadedRange = await this.load({ start: from, end }, Math.max(MIN_WINDOW_ROWS, limit));
       if (await window.isCommitted) from = window.next;
       else limit = window.rows >> 1;
     }
   }
 
   /** Writes the entries of the first window of a range and begins to commit them. */
-  async load(range: KeyRange, maxRows = Number.POSITIVE_INFINITY): Promise<Window> {
+  async load(range: KeyRange, maxRows = Number.POSITIVE_INFINITY): Promise<LoadedRange> {
     const { storage, evaluation } = this.#load;
     const ts = await storage.currentTs();
     const bulk = storage.beginBulkWrite(ts);
@@ -276,7 +276,7 @@ function appendCommonHandles(handles: Datum[], { bytes, places, count }: PackedR
   for (let at = 0; at < 4 * count; at += 4) handles.push(readBinary(bytes, places[at]! + start, places[at + 1]!));
 }
 
-interface Piece {
+interface EntryBatch {
   readonly pairs: KvPair[];
   /** For a unique index, the row handle of each key. */
   readonly handles: Map<Key, Handle> | undefined;
@@ -294,10 +294,10 @@ class EntryWriter {
   /** A reusable row in which only the indexed columns are set. */
   readonly #values: Datum[];
   readonly #offsets: readonly number[];
-  #piece: Piece;
+  #pending: EntryBatch;
   #lastKey = '' as Key;
   #rows = 0;
-  readonly #underWay: Promise<void>[] = [];
+  readonly #inFlight: Promise<void>[] = [];
 
   constructor(load: IndexLoad, writer: TableWriter, codec: IndexCodec, bulk: BulkWrite) {
     this.#load = load;
@@ -307,10 +307,10 @@ class EntryWriter {
     this.#bulk = bulk;
     this.#offsets = this.codec.columnOffsets;
     this.#values = nullRow(writer.table.columns.length);
-    this.#piece = this.#newPiece();
+    this.#pending = this.#newBatch();
   }
 
-  #newPiece(): Piece {
+  #newBatch(): EntryBatch {
     return { pairs: [], handles: this.codec.index.unique ? new Map() : undefined, sizeBytes: 0, isInOrder: true };
   }
 
@@ -329,45 +329,45 @@ class EntryWriter {
     const { timeZone } = this.#load.evaluation;
     const handles = columns[columns.length - 1]!.values;
     const { codec } = this;
-    const piece = this.#piece;
+    const pending = this.#pending;
     const values = this.#values;
     const offsets = this.#offsets;
-    const end = Math.min(length, from + PIECE - piece.pairs.length);
+    const end = Math.min(length, from + BATCH_ENTRIES - pending.pairs.length);
     let row = from;
-    for (; row < end && piece.sizeBytes < PIECE_BYTES; row++) {
+    for (; row < end && pending.sizeBytes < BATCH_BYTES; row++) {
       for (let i = 0; i < offsets.length; i++) values[offsets[i]!] = columns[i]!.values[row]!;
       const handle = handleOf(handles[row]!);
       const entry = codec.encode(values, handle, timeZone);
       const { key } = entry;
-      if (entry.distinct) this.#claim(key, handle);
-      if (key < this.#lastKey) piece.isInOrder = false;
+      if (entry.distinct) this.#checkUnique(key, handle);
+      if (key < this.#lastKey) pending.isInOrder = false;
       this.#lastKey = key;
-      piece.pairs.push(entry);
-      piece.sizeBytes += key.length + entry.value.length;
+      pending.pairs.push(entry);
+      pending.sizeBytes += key.length + entry.value.length;
     }
     return row;
   }
 
   /** Checks a unique key. With a prefix index, equal keys may not be adjacent. */
-  #claim(key: Key, handle: Handle): void {
-    const { handles } = this.#piece;
+  #checkUnique(key: Key, handle: Handle): void {
+    const { handles } = this.#pending;
     if (key === this.#lastKey || handles?.has(key) === true)
       throw this.#writer.dupEntry({ handle, values: this.#values.slice() }, this.codec);
     handles?.set(key, handle);
   }
 
   async #write(): Promise<void> {
-    const piece = this.#piece;
-    if (piece.pairs.length === 0) return;
-    this.#piece = this.#newPiece();
-    await this.#send(this.#ingest(piece));
+    const pending = this.#pending;
+    if (pending.pairs.length === 0) return;
+    this.#pending = this.#newBatch();
+    await this.#send(this.#ingest(pending));
   }
 
   async #send(written: Promise<void>): Promise<void> {
     // A failure is reported when the promise is awaited later.
     written.catch(reportIfBug);
-    this.#underWay.push(written);
-    if (this.#underWay.length >= MAX_UNDER_WAY) await this.#underWay.shift();
+    this.#inFlight.push(written);
+    if (this.#inFlight.length >= MAX_IN_FLIGHT) await this.#inFlight.shift();
     await this.#load.reached?.(this.#rows);
     await this.#load.evaluation.yieldIfDue?.();
   }
@@ -378,7 +378,7 @@ class EntryWriter {
     this.#rows += pairs.count;
   }
 
-  async #ingest({ pairs, handles, isInOrder }: Piece): Promise<void> {
+  async #ingest({ pairs, handles, isInOrder }: EntryBatch): Promise<void> {
     if (!isInOrder) pairs.sort((left, right) => (left.key < right.key ? -1 : 1));
     const distinct = handles === undefined || handles.size === 0 ? [] : pairs.filter(({ key }) => handles.has(key));
     const others = distinct.length === 0 ? pairs : pairs.filter(({ key }) => handles?.has(key) !== true);
@@ -421,11 +421,11 @@ class EntryWriter {
 
   async finish(): Promise<void> {
     await this.#write();
-    await Promise.all(this.#underWay);
+    await Promise.all(this.#inFlight);
   }
 
   /** Resolves when all writes in flight have succeeded or failed. */
   async settled(): Promise<void> {
-    await Promise.allSettled(this.#underWay);
+    await Promise.allSettled(this.#inFlight);
   }
 }

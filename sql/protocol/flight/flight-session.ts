@@ -56,21 +56,21 @@ export class FlightSession {
       this.#results.delete(result);
       result.settle(error);
     };
-    void this.#inTurn(() => work(result)).then(() => settle(), settle);
+    void this.#enqueue(() => work(result)).then(() => settle(), settle);
     this.#results.add(result);
     return result;
   }
 
   prepare(sql: string): Promise<PreparedStatementInfo> {
-    return this.#inTurn(() => this.#session.prepare(Buffer.from(sql, 'utf8')));
+    return this.#enqueue(() => this.#session.prepare(Buffer.from(sql, 'utf8')));
   }
 
   async closeStatement(statementId: number): Promise<void> {
-    await this.#inTurn(() => this.#session.closeStatement(statementId));
+    await this.#enqueue(() => this.#session.closeStatement(statementId));
   }
 
   /** Queues `work`. Earlier statements stop waiting for their readers and buffer their rows instead. */
-  #inTurn<T>(work: () => ValueOrPromise<T>): Promise<T> {
+  #enqueue<T>(work: () => ValueOrPromise<T>): Promise<T> {
     for (const result of this.#results) result.release();
     this.#running++;
     const done = this.#last.then(async () => {

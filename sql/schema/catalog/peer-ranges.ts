@@ -49,7 +49,7 @@ export class PeerRanges {
       owner.forgetAll();
       return false;
     });
-    this.#sync.mail.serveKind('skip-id', async (body) => {
+    this.#sync.rpc.serveKind('skip-id', async (body) => {
       const { key, id } = body as SkipRequest;
       const { first, last } = await owner.skip(key, BigInt(id));
       return [`${first}`, `${last}`];
@@ -75,7 +75,7 @@ export class PeerRanges {
   async #ask({ gatewayId, address }: GatewayRecord, request: SkipRequest): Promise<IdInterval | undefined> {
     const deadlineMs = this.#clock.monotonicMs() + MAX_WAIT_MS;
     while (this.#clock.monotonicMs() < deadlineMs) {
-      const response = await this.#sync.mail.ask(gatewayId, request, RESPONSE_MS);
+      const response = await this.#sync.rpc.ask(gatewayId, request, RESPONSE_MS);
       if (Array.isArray(response)) return { first: BigInt(response[0]), last: BigInt(response[1]) };
       if (!(await this.peers()).some((peer) => peer.gatewayId === gatewayId)) return undefined;
     }

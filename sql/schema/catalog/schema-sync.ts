@@ -121,7 +121,7 @@ const NO_LOCKS: readonly LockRecord[] = [];
 
 export class SchemaSync implements SchemaLease, SharedLocks {
   readonly gatewayId: string;
-  readonly mail: GatewayRpc;
+  readonly rpc: GatewayRpc;
   /** Reports expired leases. */
   logger: Logger | undefined;
   readonly features = new SharedFeatures(() => this.gateways());
@@ -141,7 +141,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
   #locks = NO_LOCKS;
   readonly #foreignLocks = new RemoteLocks();
   /** This gateway's record as last written. */
-  #told: GatewayRecord | undefined;
+  #ownRecord: GatewayRecord | undefined;
   /** The versions at the last poll. That of the accounts stays undefined if logins do not rely on the lease. */
   #accountsVersion: string | undefined;
   #polledSchemaVersion: number | undefined;
@@ -174,7 +174,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     this.#hasClients = hasClients;
     if (hasClients && capabilitiesOf(storage).leasesAccounts) this.#accountsVersion = '';
     this.gatewayId = Buffer.from(env.random.bytes(8)).toString('hex');
-    this.mail = new GatewayRpc(env, storage, this.gatewayId);
+    this.rpc = new GatewayRpc(env, storage, this.gatewayId);
     this.#registration = this.#lostRegistration();
     // If the cluster is unreachable, the lease expires and commits beyond it wait.
     this.#looks = notifiedTask({
@@ -453,7 +453,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     await this.#follow(records);
     for (const { gatewayId, claimId, tableId } of records.claims)
       if (gatewayId === this.gatewayId && !this.#held.has(claimId)) await this.#unclaim([tableId], claimId);
-    this.mail.receive(records.questions);
+    this.rpc.receive(records.questions);
     await this.#removeExpired(ts, records);
     const isLow = physicalMsOf(ts) > this.#renewalMs(own.leaseUntil);
     if (isLow || leaseBeyond > own.leaseUntil || this.#hasNews()) await this.#tell();
@@ -463,7 +463,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
 
   /** Returns whether something may need this gateway's attention without a further notice. */
   #isInProgress({ claims, questions }: SchemaRecords): boolean {
-    const hasOlderWrites = Object.keys(this.#told?.olderWrites ?? {}).length > 0;
+    const hasOlderWrites = Object.keys(this.#ownRecord?.olderWrites ?? {}).length > 0;
     return claims.length + questions.length + this.#foreignLocks.size > 0 || hasOlderWrites || !this.isRegistered;
   }
 
@@ -498,7 +498,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
       record = this.#record(ts, ts);
       transaction.put(gatewayKey(this.gatewayId), encodeGateway(record));
     });
-    this.#told = record;
+    this.#ownRecord = record;
     this.#storage.notices?.publish('gateways');
     const { records } = await this.#records();
     await this.#follow(records);
@@ -589,7 +589,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
   }
 
   #hasNews(): boolean {
-    const told = this.#told;
+    const told = this.#ownRecord;
     if (told === undefined || told.schemaVersion !== this.#requireHost().version()) return true;
     if ((told.locks ?? NO_LOCKS) !== this.#locks || told.accountsVersion !== this.#accountsVersion) return true;
     if (JSON.stringify(told.olderWrites) !== JSON.stringify(this.#requireHost().metadataLocks.olderWrites()))
@@ -628,8 +628,8 @@ export class SchemaSync implements SchemaLease, SharedLocks {
       transaction.put(gatewayKey(this.gatewayId), encodeGateway(record));
     });
     if (record === undefined) return this.#register();
-    if (record.locks !== this.#told?.locks) this.#storage.notices?.publish('schema');
-    this.#told = record;
+    if (record.locks !== this.#ownRecord?.locks) this.#storage.notices?.publish('schema');
+    this.#ownRecord = record;
     this.#isIdle = true;
     registration.allowedUntil = record.leaseUntil;
     registration.schemaVersion = record.schemaVersion;

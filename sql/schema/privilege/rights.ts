@@ -22,7 +22,7 @@ const ALL_ON_TABLE: readonly string[] = [...TABLE_PRIVILEGES, GRANT_OPTION];
 export const EVERYTHING_ON_TABLE: Privileges = new Set(ALL_ON_TABLE);
 
 /** The size limit of the database and table caches. Every statement reads them, so a hit does not reorder them. */
-const MAX_REMEMBERED = 1024;
+const MAX_CACHED = 1024;
 
 /** A table, and the privileges held on its database. */
 export interface TablePlace {
@@ -48,9 +48,9 @@ export class Rights {
   /** The global privileges cover every table, so table and column grants need not be checked. */
   readonly #isAllOnTables: boolean;
   readonly #of: RightsOf;
-  readonly #databases = new LruCache<string, Privileges>(MAX_REMEMBERED);
+  readonly #databases = new LruCache<string, Privileges>(MAX_CACHED);
   /** False stands for a table without grants. */
-  readonly #tables = new LruCache<string, TableGrants | false>(MAX_REMEMBERED);
+  readonly #tables = new LruCache<string, TableGrants | false>(MAX_CACHED);
 
   constructor(of: RightsOf) {
     this.#of = of;

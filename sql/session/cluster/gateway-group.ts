@@ -104,7 +104,7 @@ export class GatewayGroup {
     this.#members = members;
     this.#logs = logs;
     this.#setGlobal = setGlobal;
-    sync.mail.serve((body) => this.#answer(body as Question));
+    sync.rpc.serve((body) => this.#answer(body as Question));
   }
 
   /** This gateway's id in the cluster's records. */
@@ -136,7 +136,7 @@ export class GatewayGroup {
     const gateway = (await this.#sync.gateways()).find((other) => other.serverId === serverId);
     if (gateway === undefined || gateway.gatewayId === this.#sync.gatewayId) throw sqlErrors.noSuchThread(connectionId);
     const question: Question = { kind: 'kill', connectionId, target };
-    const isKilled = await this.#sync.mail.ask(gateway.gatewayId, question, ANSWER_MS);
+    const isKilled = await this.#sync.rpc.ask(gateway.gatewayId, question, ANSWER_MS);
     if (isKilled === undefined) throw sqlErrors.unknownError(`gateway ${gateway.address} did not respond`);
     if (isKilled !== true) throw sqlErrors.noSuchThread(connectionId);
   }
@@ -193,7 +193,7 @@ export class GatewayGroup {
     const { gatewayId: own } = this.#sync;
     const others = (await this.#sync.gateways()).filter(({ gatewayId }) => gatewayId !== own);
     const answers = others.map(async ({ gatewayId }) => {
-      const list = await this.#sync.mail.ask(gatewayId, { kind: 'globals' } satisfies Question, ANSWER_MS);
+      const list = await this.#sync.rpc.ask(gatewayId, { kind: 'globals' } satisfies Question, ANSWER_MS);
       if (!Array.isArray(list)) throw new Error('the gateway did not return its global variables');
       return list as (readonly [name: string, value: string])[];
     });
@@ -237,7 +237,7 @@ export class GatewayGroup {
         const { gatewayId, address } = gateway;
         const list = isOwn(gateway)
           ? await this.#answer(question)
-          : await this.#sync.mail.ask(gatewayId, question, ANSWER_MS);
+          : await this.#sync.rpc.ask(gatewayId, question, ANSWER_MS);
         return [address, (Array.isArray(list) ? list : []) as unknown as List] as const;
       }),
     );

@@ -72,7 +72,7 @@ async function change(
   }
   const changed = { ...policy, settings };
   putPolicy(schema, changed);
-  return await rulesFollow(catalog, schema, new Map(policies).set(name.toLowerCase(), changed), name);
+  return await updateRules(catalog, schema, new Map(policies).set(name.toLowerCase(), changed), name);
 }
 
 function note({ state }: Session, { errno, message }: { readonly errno: number; readonly message: string }): undefined {
@@ -94,7 +94,7 @@ function isUsed(schema: SchemaEdit, policy: string): boolean {
   return isDefault || tablesWith(schema, policy).length > 0;
 }
 
-function rulesFollow(catalog: Catalog, schema: SchemaEdit, policies: Policies, name: string): Promise<Followed> {
+function updateRules(catalog: Catalog, schema: SchemaEdit, policies: Policies, name: string): Promise<Followed> {
   const tables = tablesWith(schema, name);
   return (
     catalog.placement?.followPolicies(new Set(tables.map(identityOf)), tables, policies) ?? Promise.resolve(undefined)

@@ -159,8 +159,8 @@ export class PlannedStatements {
     const done =
       behind !== undefined
         ? chain(plans.planBehind(statement, source, plans.request([]), behind), run)
-        : this.#mayRest(statement)
-          ? this.#planWithRests(statement, source, plans.request([]), run)
+        : this.#mayYield(statement)
+          ? this.#planWithYields(statement, source, plans.request([]), run)
           : chain(plans.plan(statement, source, plans.request([])), run);
     return isPromise(done) ? this.#orAgain(done, () => this.runStatement(statement, source, answer)) : done;
   }
@@ -203,7 +203,7 @@ export class PlannedStatements {
     };
     const { plans, planner } = this.#session;
     if (behind !== undefined) return chain(plans.planBehind(statement, source, request, behind), run);
-    if (this.#mayRest(statement)) return this.#planWithRests(statement, source, request, run);
+    if (this.#mayYield(statement)) return this.#planWithYields(statement, source, request, run);
     return chain(
       plans.made(request, () => planner.plan(statement, source, request)),
       run,
@@ -213,12 +213,12 @@ export class PlannedStatements {
   /**
    * Planning yields only on the first attempt. Otherwise, frequent schema changes could keep it from ever finishing.
    */
-  #mayRest(statement: Statement): boolean {
+  #mayYield(statement: Statement): boolean {
     return isLong(statement) && this.#replans === 0 && !isSchemaChange(statement);
   }
 
   /** Plans a long statement, and yields between the planning steps. Throws SchemaMoved. */
-  #planWithRests(
+  #planWithYields(
     statement: Statement,
     source: Buffer,
     request: PlanRequest,

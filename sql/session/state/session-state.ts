@@ -160,15 +160,15 @@ export class SessionState {
   record(): () => () => void {
     const outer = this.userVariables.enterInner();
     const { diagnostics } = this;
-    const said = new Diagnostics();
-    this.diagnostics = said;
+    const recorded = new Diagnostics();
+    this.diagnostics = recorded;
     return () => {
       const set = this.userVariables.changes();
       this.userVariables.leaveInner(outer);
       this.diagnostics = diagnostics;
       return () => {
         for (const [name, value] of set) this.userVariables.set(name, value);
-        this.diagnostics.addAll(said, this.number('max_error_count'));
+        this.diagnostics.addAll(recorded, this.number('max_error_count'));
       };
     };
   }
