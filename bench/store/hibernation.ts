@@ -91,7 +91,7 @@ async function split(): Promise<void> {
       }),
     );
     try {
-      await defined(leaderOf(FIRST_REGION), 'a leader').split(splits);
+      await defined(leaderOf(FIRST_REGION), 'a leader').admin.split(splits);
       made += count;
     } catch {
       await sleep(100);

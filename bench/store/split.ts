@@ -74,7 +74,7 @@ async function split(store: Store, rows: number, regions: number, seconds: numbe
     }));
     const region = store.region(regionId);
     if (region === undefined) throw new Error('the region is gone');
-    await region.split(splits);
+    await region.admin.split(splits);
     await delay(pauseMs);
   }
   return store.regions.length;

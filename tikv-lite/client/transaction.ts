@@ -1,14 +1,11 @@
 /**
  * The client side of a read-write transaction. It reads through its write buffer, takes locks as statements request them
- * (`key-locks.ts` and `range-locks.ts`), and passes its writes to the committer. With local regions and no lock
+ * (`transaction-locks.ts`), and passes its writes to the committer. With local regions and no lock
  * conflicts, reads and locks are synchronous.
  */
 
 import {
-  type ActiveFeatures,
-  BASELINE_FEATURE_VERSION,
   chain,
-  featuresAt,
   isPromise,
   type Key,
   type KeyRange,
@@ -19,20 +16,14 @@ import {
   type ValueOrPromise,
   yieldNow,
 } from '../../base/index.ts';
-import { isRecordKey } from '../../engine/index.ts';
-import { isIndexKey } from '../mvcc/index-keys.ts';
 import { MAX_STATEMENT_ORDER, nextStatement, type StatementOrder, sessionKindOf } from '../mvcc/statement-order.ts';
 import type { RecordCount } from '../txn/region-service.ts';
 import { type ClientContext, contextForReads } from './client-context.ts';
-import { type Committing, FEW_COMMITTED_KEYS } from './commit/commit-state.ts';
+import type { Committing } from './commit/commit-state.ts';
 import { commitTransaction, prepareTransaction } from './commit/committer.ts';
 import { type HeartBeats, keepAlive } from './heart-beats.ts';
-import { KeyLocks } from './key-locks.ts';
-import { LockWaiter } from './lock-waiter.ts';
 import { Membuffer } from './membuffer.ts';
 import { writeOrderRecords } from './order-records.ts';
-import { RangeLocks } from './range-locks.ts';
-import { validateLocks } from './range-validation.ts';
 import { SnapshotReader } from './snapshot.ts';
 import {
   type Checkpoint,
@@ -54,15 +45,10 @@ import {
   type TransactionRanges,
 } from './storage.ts';
 import { References } from './tikv-locks/references.ts';
+import { TransactionLocks } from './transaction-locks.ts';
 import { UnionReader } from './union-reader.ts';
 
-/** The limit on announced writes, which only a transaction that keeps undoing its writes can reach. */
-const MAX_ANNOUNCED = 65_536;
-
-const DEFAULT_LOCK_WAIT_MS = 50_000;
-
-const BASELINE_FEATURES = featuresAt(BASELINE_FEATURE_VERSION);
-const NOBODY: readonly Transaction[] = [];
+const NO_TRANSACTIONS: readonly Transaction[] = [];
 
 export class ClientTransaction implements Transaction {
   readonly startTs: Ts;
@@ -73,33 +59,23 @@ export class ClientTransaction implements Transaction {
   readonly #release: () => void;
   readonly #heartBeats: HeartBeats;
   readonly #buffer: Membuffer;
+  readonly #locks: TransactionLocks;
   readonly #snapshot: SnapshotReader;
   readonly #reader: UnionReader;
   readonly #bound: CommitBound | undefined;
   readonly #writesNewKeys: boolean;
   #behind: readonly Transaction[];
-  #keyLocks: KeyLocks | undefined;
   /** Once set, it stays so, because a statement that has locked ahead relies on it. */
   #locksAhead = false;
   #isFinished = false;
   #hasUnlockedInserts = false;
-  #sharesKeys = false;
   #needsOrderRecords: boolean;
   readonly #checkInterrupted: (() => void) | undefined;
   #lastOrder: StatementOrder = 0;
   /** The first order number of the newest statement, and the buffer position at its start. */
   #firstOrder: StatementOrder = 0;
   #writtenBefore = 0;
-  readonly #waiter: LockWaiter;
-  readonly #features: ActiveFeatures;
-  readonly #hasRangeLocks: boolean;
-  readonly #lockWaitTimeoutMs: (() => number) | undefined;
-  #rangeLocks: RangeLocks | undefined;
-  #ranges: TransactionRanges | undefined;
   #references: References | undefined;
-  /** The keys that were first written since the last `announceWrites`. */
-  #unannounced: Key[] = [];
-  #announced = 0;
 
   constructor(context: ClientContext, startTs: Ts, options: TransactionOptions) {
     this.#context = context;
@@ -111,30 +87,25 @@ export class ClientTransaction implements Transaction {
     this.#writesNewKeys = options.writesNewKeys === true;
     // New keys belong to a table that is not visible yet, so the binlog does not log their writes.
     this.#needsOrderRecords = context.recordsOrder && !this.#writesNewKeys;
-    this.#behind = options.behind ?? NOBODY;
+    this.#behind = options.behind ?? NO_TRANSACTIONS;
     this.#checkInterrupted = options.checkInterrupted;
-    this.#waiter = new LockWaiter(context, options.checkInterrupted);
-    this.#features = options.features ?? BASELINE_FEATURES;
-    this.#hasRangeLocks = this.#features.has('range-locks') && context.hasRangeLocks();
-    this.#lockWaitTimeoutMs = options.lockWaitTimeoutMs;
     this.#buffer = new Membuffer(options.maxMemoryBytes, options.spill);
+    this.#locks = new TransactionLocks(context, this, this.#buffer, options);
     this.#snapshot = new SnapshotReader(contextForReads(context, options.reads), startTs, options.checkInterrupted);
     this.#reader = new UnionReader(this.#snapshot, this.#buffer);
     this.#release = context.active.hold(startTs);
   }
 
   get isDirty(): boolean {
-    return this.#buffer.size > 0 || (this.#locked?.size ?? 0) > 0;
+    return this.#buffer.size > 0 || (this.#locks.locked?.size ?? 0) > 0;
+  }
+
+  get isFinished(): boolean {
+    return this.#isFinished;
   }
 
   get activity(): TransactionActivity {
-    return {
-      lockedKeys: this.#locked?.keys() ?? [],
-      rangeLocks: () => (this.#hasRangeLocks ? (this.#rangeLocks?.held.locks() ?? []) : []),
-      lockCount: (this.#locked?.size ?? 0) + (this.#hasRangeLocks ? (this.#rangeLocks?.held.size ?? 0) : 0),
-      writeCount: this.#buffer.size,
-      waitsFor: this.#waiter.state,
-    };
+    return this.#locks.activity;
   }
 
   get sizeBytes(): number {
@@ -143,11 +114,7 @@ export class ClientTransaction implements Transaction {
 
   /** The primary key of the transaction, which the first pessimistic lock sets. */
   get primary(): Key | undefined {
-    return this.#keyLocks?.primary;
-  }
-
-  get #locked(): ReadonlyMap<Key, Ts> | undefined {
-    return this.#keyLocks?.locked;
+    return this.#locks.keyLocks?.primary;
   }
 
   get prefetcher(): Reader['prefetcher'] {
@@ -198,12 +165,12 @@ export class ClientTransaction implements Transaction {
   }
 
   put(key: Key, value: Uint8Array, order?: StatementOrder): EarlierWrite | undefined {
-    this.#checkActive();
+    this.checkActive();
     return this.#write(key, value, order, false);
   }
 
   insert(key: Key, value: Uint8Array, order?: StatementOrder): void {
-    this.#checkActive();
+    this.checkActive();
     this.#write(key, value, order, true);
   }
 
@@ -213,18 +180,18 @@ export class ClientTransaction implements Transaction {
   }
 
   #insertUnlocked(key: Key, value: Uint8Array, order?: StatementOrder): EarlierWrite | undefined {
-    this.#checkActive();
+    this.checkActive();
     if (!this.#hasUnlockedInserts) this.#buffer.expectNewKeys();
     this.#hasUnlockedInserts = true;
     return this.#buffer.write(key, value, order, true);
   }
 
   shareKeys(): void {
-    this.#sharesKeys = true;
+    this.#locks.sharesKeys = true;
   }
 
   delete(key: Key, order?: StatementOrder): EarlierWrite | undefined {
-    this.#checkActive();
+    this.checkActive();
     return this.#write(key, null, order, false);
   }
 
@@ -235,10 +202,7 @@ export class ClientTransaction implements Transaction {
     isInsert: boolean,
   ): EarlierWrite | undefined {
     const earlier = this.#buffer.write(key, value, order, isInsert);
-    if (earlier === undefined && this.#buffer.size <= FEW_COMMITTED_KEYS && this.#announced < MAX_ANNOUNCED) {
-      this.#unannounced.push(key);
-      this.#announced++;
-    }
+    if (earlier === undefined) this.#locks.noteFirstWrite(key);
     return earlier;
   }
 
@@ -263,75 +227,39 @@ export class ClientTransaction implements Transaction {
     const { size } = this.#buffer;
     this.#buffer.rollbackTo(checkpoint);
     this.#references?.rolledBackTo(checkpoint);
-    if (this.#buffer.size < size) this.#rangeLocks?.writesUndone();
+    if (this.#buffer.size < size) this.#locks.rangeLocks?.writesUndone();
     if (checkpoint > this.#writtenBefore) return;
     this.#writtenBefore = checkpoint;
     this.#lastOrder = this.#firstOrder;
   }
 
   lockKeys(keys: readonly Key[], options: LockOptions): ValueOrPromise<LockResult> {
-    this.#checkActive();
-    return this.#openKeyLocks().lockKeys(keys, options);
+    this.checkActive();
+    return this.#locks.openKeyLocks().lockKeys(keys, options);
   }
 
   get lockAhead(): LockAhead | undefined {
     this.#locksAhead ||= this.#context.router.prefersBatches;
-    return this.#locksAhead ? this.#openKeyLocks().lockAhead : undefined;
+    return this.#locksAhead ? this.#locks.openKeyLocks().lockAhead : undefined;
   }
 
   holdsLock(key: Key): boolean {
-    return this.#keyLocks?.holdsLock(key) === true;
+    return this.#locks.keyLocks?.holdsLock(key) === true;
   }
 
   unlockLast(keys: readonly Key[]): ValueOrPromise<void> {
-    return this.#keyLocks?.unlockLast(keys);
+    return this.#locks.keyLocks?.unlockLast(keys);
   }
 
-  #openKeyLocks(): KeyLocks {
-    this.#keyLocks ??= new KeyLocks({
-      context: this.#context,
-      start: this,
-      buffer: this.#buffer,
-      waiter: this.#waiter,
-      isPessimistic: this.mode === 'pessimistic',
-      writesNewKeys: this.#writesNewKeys,
-      isFinished: () => this.#isFinished,
-      checkActive: () => this.#checkActive(),
-      yieldPoint: () => this.#yieldPoint(),
-      rangeLocks: () => this.#openRangeLocks(),
-      readerAt: (ts) => this.currentReader(ts),
-    });
-    return this.#keyLocks;
-  }
-
-  async #yieldPoint(): Promise<void> {
+  async yieldPoint(): Promise<void> {
     await this.#buffer.whenWritten();
     await yieldNow(this.#context.timers);
     this.#checkInterrupted?.();
-    this.#checkActive();
+    this.checkActive();
   }
 
   get ranges(): TransactionRanges | undefined {
-    if (this.mode !== 'pessimistic') return undefined;
-    this.#ranges ??= {
-      areLocked: this.#hasRangeLocks,
-      prefetch: (range, readTs) => (this.#context.isTikv ? this.#openRangeLocks().prefetch(range, readTs) : undefined),
-      lock: (locks, options) => {
-        this.#checkActive();
-        return chain(this.#openRangeLocks().lock(locks, options), (changedTs) => {
-          this.#openKeyLocks().advanceTo(changedTs ?? options.readTs);
-          return changedTs;
-        });
-      },
-      lockingScan: (range, mode) => {
-        // The transaction's own writes decide which parts count as gaps, and the store does not know them.
-        const isUnwritten = this.#buffer.view(range, false).next().done === true;
-        return isUnwritten ? this.#openRangeLocks().lockingScan(range, mode) : undefined;
-      },
-      announceWrites: () => this.#announceWrites(),
-      forgetSince: (ts) => this.#rangeLocks?.forgetSince(ts),
-    };
-    return this.#ranges;
+    return this.mode === 'pessimistic' ? this.#locks : undefined;
   }
 
   get references(): References | undefined {
@@ -340,56 +268,26 @@ export class ClientTransaction implements Transaction {
       context: this.#context,
       startTs: this.startTs,
       buffer: this.#buffer,
-      sharesParents: this.#features.has('validated-references'),
-      lockedAt: (key) => this.#locked?.get(key),
+      sharesParents: this.#locks.features.has('validated-references'),
+      lockedAt: (key) => this.#locks.locked?.get(key),
     });
     return this.#references;
-  }
-
-  #openRangeLocks(): RangeLocks {
-    this.#rangeLocks ??= new RangeLocks({
-      context: this.#context,
-      start: this,
-      waiter: this.#waiter,
-      areLocked: this.#hasRangeLocks,
-      combinesRequests:
-        this.#hasRangeLocks && this.#context.router.isRemote && this.#features.has('combined-range-requests'),
-      beforeRemoteLock: () => this.#heartBeats.add(this),
-    });
-    return this.#rangeLocks;
-  }
-
-  #announceWrites(): ValueOrPromise<void> {
-    // An index backfill writes shared keys without locks, and must not have to wait for this transaction.
-    const locksWrites = this.#context.isTikv && !this.#sharesKeys;
-    if (this.#unannounced.length === 0 || !(this.#hasRangeLocks || locksWrites)) return undefined;
-    const keys = this.#unannounced.filter(
-      (key) => (isIndexKey(key) || isRecordKey(key)) && !this.holdsLock(key) && this.#buffer.get(key) !== undefined,
-    );
-    this.#unannounced = [];
-    if (keys.length === 0) return undefined;
-    return locksWrites ? this.#openKeyLocks().lockWrites(keys) : this.#announce(keys.sort());
-  }
-
-  /** Waits until the keys are in no range lock of another transaction, and keeps it so. */
-  #announce(keys: readonly Key[]): ValueOrPromise<void> {
-    const patience = this.#waiter.patience(this.#lockWaitTimeoutMs?.() ?? DEFAULT_LOCK_WAIT_MS);
-    return this.#openRangeLocks().announce(keys, patience);
   }
 
   /** Extends the TTL of the primary lock and of the range locks, also during the commit. A lost lock is detected at commit. */
   async heartBeat(): Promise<void> {
     const { primary } = this;
-    await Promise.all([primary && keepAlive(this.#context, primary, this), this.#rangeLocks?.keepAlive()]);
+    await Promise.all([primary && keepAlive(this.#context, primary, this), this.#locks.rangeLocks?.keepAlive()]);
   }
 
   commit(): ValueOrPromise<{ readonly commitTs: Ts }> {
-    this.#checkActive();
-    if (this.#keyLocks?.hasTentative === true) return chain(this.#keyLocks.releaseTentative(), () => this.commit());
+    this.checkActive();
+    if (this.#locks.keyLocks?.hasTentative === true)
+      return chain(this.#locks.keyLocks.releaseTentative(), () => this.commit());
     if (this.#buffer.size === 0) return chain(this.#endWithoutWrites(), () => ({ commitTs: this.startTs }));
     if (this.#needsOrderRecords) return this.#recordOrder().then(() => this.commit());
     this.#isFinished = true;
-    this.#behind = NOBODY;
+    this.#behind = NO_TRANSACTIONS;
     this.#release();
     let done: ValueOrPromise<{ readonly commitTs: Ts }>;
     try {
@@ -413,8 +311,8 @@ export class ClientTransaction implements Transaction {
   async #recordOrder(): Promise<void> {
     this.#needsOrderRecords = false;
     try {
-      const besideRows = this.#features.has('order-records-beside-rows');
-      await writeOrderRecords(this.#buffer, { startTs: this.startTs, besideRows }, () => this.#yieldPoint());
+      const besideRows = this.#locks.features.has('order-records-beside-rows');
+      await writeOrderRecords(this.#buffer, { startTs: this.startTs, besideRows }, () => this.yieldPoint());
     } catch (error) {
       await this.rollback();
       throw error;
@@ -423,9 +321,10 @@ export class ClientTransaction implements Transaction {
 
   /** A holder of locks relies on them even if it writes nothing, so it is told if it has lost one. */
   #endWithoutWrites(): ValueOrPromise<void> {
-    const mayHaveLost = this.mode === 'pessimistic' && this.#locked !== undefined && this.#context.router.isRemote;
-    if (!mayHaveLost && this.#rangeLocks?.needsValidation !== true) return this.rollback();
-    return this.#validate(mayHaveLost).then(
+    const mayHaveLost =
+      this.mode === 'pessimistic' && this.#locks.locked !== undefined && this.#context.router.isRemote;
+    if (!mayHaveLost && this.#locks.rangeLocks?.needsValidation !== true) return this.rollback();
+    return this.#locks.validate(mayHaveLost).then(
       () => this.rollback(),
       async (error: unknown) => {
         await this.rollback();
@@ -434,23 +333,16 @@ export class ClientTransaction implements Transaction {
     );
   }
 
-  async #validate(withKeys: boolean): Promise<void> {
-    const ranges = this.#openRangeLocks();
-    if (withKeys && this.#locked !== undefined && this.primary !== undefined)
-      await validateLocks(ranges.validation, this.#locked, this.primary);
-    if (ranges.needsValidation) await ranges.validate(await ranges.freshTs());
-  }
-
   /** Releases the range locks in the background, and stops the heartbeats. */
   #ended(commitTs: Ts): void {
     this.#heartBeats.delete(this);
-    const released = this.#rangeLocks?.release(commitTs);
+    const released = this.#locks.rangeLocks?.release(commitTs);
     if (isPromise(released)) void this.#context.background.run(() => released);
   }
 
   async prepare(record: (locks: PreparedLocks) => Promise<void>): Promise<void> {
     if (this.#needsOrderRecords) await this.#recordOrder();
-    this.#checkActive();
+    this.checkActive();
     this.#isFinished = true;
     this.#release();
     try {
@@ -458,7 +350,7 @@ export class ClientTransaction implements Transaction {
       await prepareTransaction(this.#context, { ...committing, isPrepared: true }, record);
       // A prepared transaction cannot fail any more, so its references and ranges are checked now.
       await committing.references?.validate();
-      await this.#validate(false);
+      await this.#locks.validate(false);
     } catch (error) {
       this.#ended(NO_TS);
       throw error;
@@ -468,7 +360,7 @@ export class ClientTransaction implements Transaction {
   endPrepared(): void {
     this.#ended(NO_TS);
     this.#buffer.clear();
-    this.#keyLocks?.forget();
+    this.#locks.keyLocks?.forget();
   }
 
   #committing(): Committing {
@@ -476,19 +368,19 @@ export class ClientTransaction implements Transaction {
       startTs: this.startTs,
       startedMs: this.startedMs,
       isPessimistic: this.mode === 'pessimistic',
-      forUpdateTs: this.#keyLocks?.forUpdateTs ?? this.startTs,
+      forUpdateTs: this.#locks.keyLocks?.forUpdateTs ?? this.startTs,
       sizeBytes: this.#buffer.sizeBytes,
       buffer: this.#buffer,
-      locked: this.#locked,
+      locked: this.#locks.locked,
       primary: this.primary,
       bound: this.#bound,
       writesNewKeys: this.#writesNewKeys,
       hasUnlockedInserts: this.#hasUnlockedInserts,
-      sharesKeys: this.#sharesKeys,
+      sharesKeys: this.#locks.sharesKeys,
       checkInterrupted: this.#checkInterrupted,
-      ranges: this.#rangeLocks,
+      ranges: this.#locks.rangeLocks,
       references: this.#references?.needsValidation === true ? this.#references : undefined,
-      untilWritable: (key) => this.#announce([key]),
+      untilWritable: (key) => this.#locks.announce([key]),
     };
   }
 
@@ -498,12 +390,12 @@ export class ClientTransaction implements Transaction {
     this.#release();
     this.#buffer.clear();
     this.#heartBeats.delete(this);
-    const ranges = this.#rangeLocks?.release(NO_TS);
-    const keys = this.#keyLocks?.releaseAll();
+    const ranges = this.#locks.rangeLocks?.release(NO_TS);
+    const keys = this.#locks.keyLocks?.releaseAll();
     return isPromise(ranges) ? Promise.all([ranges, keys]).then(() => undefined) : keys;
   }
 
-  #checkActive(): void {
+  checkActive(): void {
     if (this.#isFinished) throw new TransactionError('aborted', 'the transaction has ended');
   }
 }

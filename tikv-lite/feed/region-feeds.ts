@@ -315,7 +315,7 @@ export class RegionFeeds implements RegionObserver {
   #toldWhole(registration: Registration): ReadonlySet<Ts> | undefined {
     const { large, regionId } = registration;
     if (large === undefined) return undefined;
-    const locked = this.#options.host.region(regionId)?.largeTransactions ?? [];
+    const locked = this.#options.host.region(regionId)?.pending.largeTransactions ?? [];
     for (const event of large.news(registration.request.requestId, locked, this.#decided))
       registration.stream.tell(event);
     const whole = locked.filter((startTs) => {
@@ -336,7 +336,7 @@ export class RegionFeeds implements RegionObserver {
       : (this.#sleepers?.safe.of(replica) ?? NO_TS);
     if (ts === NO_TS) return undefined;
     const isHeldUp = physicalMsOf(freshTs) - physicalMsOf(ts) >= HOLD_UP_MS;
-    return { ts, holder: isHeldUp ? host.region(regionId)?.oldestTransaction(except) : undefined };
+    return { ts, holder: isHeldUp ? host.region(regionId)?.pending.oldestTransaction(except) : undefined };
   }
 
   // Registrations.
@@ -382,7 +382,7 @@ export class RegionFeeds implements RegionObserver {
     }
     const { start, end } = replica.regionRange;
     const isWhole = range.start === start && range.end === end;
-    const { largeTransactions = [] } = this.#options.host.region(regionId) ?? {};
+    const { largeTransactions = [] } = this.#options.host.region(regionId)?.pending ?? {};
     const registration = new Registration(stream, request, { isWhole, ts: state.ts, largeTransactions });
     const followed = this.#followed.get(regionId);
     if (followed === undefined) this.#followed.set(regionId, [registration]);

@@ -4,39 +4,46 @@
  * and the resulting log truncations in one Raft log write, and deletes the log segments that are no longer needed.
  */
 
-import { reportIfBug } from '../../base/index.ts';
+import { type Logger, reportIfBug, type Timers } from '../../base/index.ts';
+import type { KvEngine } from '../kv/kv-engine.ts';
 import { checkpointItems, type RegionCheckpoint } from './checkpoint.ts';
-import type { CompletedCheckpoint } from './checkpoint-scope.ts';
-import type { GradualWrites } from './gradual-writes.ts';
+import { type CompletedCheckpoint, captureReplicas, completeCheckpoint, nameOfCheckpoint } from './checkpoint-scope.ts';
+import { IdleCheckpoint } from './idle-checkpoint.ts';
+import { MAX_LOG_SEGMENTS } from './limits.ts';
 import type { LogItem } from './log/log-items.ts';
+import type { RaftLog } from './log/raft-log.ts';
+import type { Peer } from './peer/peer.ts';
+import type { PeerDestruction } from './peer-destruction.ts';
+import type { PeerDirectory } from './peer-directory.ts';
+import type { RegionObserver } from './region-kv.ts';
+import type { StoreLoop } from './store-loop.ts';
 
-/** Log items that must be written in one group, with their completion callbacks. */
-export interface GroupPart {
-  /** Called when the group is put together. */
-  items(): readonly LogItem[];
-  written(): void;
-  failed(error: Error): void;
-}
-
-/** What a checkpoint needs of the store. */
-export interface CheckpointHost {
-  readonly gradualWrites: Pick<GradualWrites, 'whenApplied'>;
-  /** Returns the current state of every replica, and the tombstones of removed ones. */
-  captureReplicas(): readonly RegionCheckpoint[];
-  /** Resolves when everything applied before the call survives a power cut. */
-  flushEngine(): Promise<void>;
-  completeCheckpoint(captured: readonly RegionCheckpoint[]): CompletedCheckpoint;
-  writePart(part: GroupPart): void;
-  dropDeadSegments(): Promise<unknown>;
+export interface CheckpointerParts {
+  readonly timers: Timers;
+  readonly logger: Logger | undefined;
+  readonly engine: KvEngine;
+  readonly log: RaftLog;
+  readonly observers: readonly RegionObserver[];
+  readonly peers: PeerDirectory<Peer>;
+  readonly loop: StoreLoop<Peer>;
+  readonly destruction: PeerDestruction<Peer>;
+  readonly isClosed: () => boolean;
 }
 
 export class Checkpointer {
-  readonly #host: CheckpointHost;
+  readonly #parts: CheckpointerParts;
+  readonly idle: IdleCheckpoint;
   #running: Promise<void> | undefined;
   #queued: Promise<void> | undefined;
+  #checkpointTriedIn = 0;
 
-  constructor(host: CheckpointHost) {
-    this.#host = host;
+  constructor(parts: CheckpointerParts) {
+    this.#parts = parts;
+    this.idle = new IdleCheckpoint({
+      timers: parts.timers,
+      writtenBytes: () => parts.log.writtenBytes,
+      makeCheckpoint: () => this.#runInBackground(),
+    });
   }
 
   get isRunning(): boolean {
@@ -56,6 +63,39 @@ export class Checkpointer {
     while (this.isRunning) await (this.#queued ?? this.#running)?.catch(reportIfBug);
   }
 
+  /** Starts a checkpoint if the log has grown enough. Call it after every log write. */
+  logWritten(): void {
+    if (this.#parts.isClosed()) return;
+    this.idle.noteWritten();
+    if (this.isRunning) return;
+    if (this.#parts.log.segmentsSinceCheckpoint < MAX_LOG_SEGMENTS) return;
+    if (this.#checkpointTriedIn === this.#parts.log.currentSegmentId) return;
+    this.#checkpointTriedIn = this.#parts.log.currentSegmentId;
+    this.#runInBackground();
+  }
+
+  #runInBackground(): void {
+    if (this.isRunning || this.#parts.isClosed()) return;
+    this.run().catch((error: unknown) => {
+      this.#parts.logger?.warn(
+        { error: String(error) },
+        'failed to make a checkpoint; the raft log is kept until the next one',
+      );
+    });
+  }
+
+  async runAtShutdown(): Promise<void> {
+    try {
+      await this.run();
+    } catch (error) {
+      this.#parts.logger?.warn(
+        { error: String(error) },
+        'failed to make a checkpoint at shutdown; the next start replays the raft log',
+      );
+    }
+    while (this.#parts.loop.isWriting) await this.#parts.loop.nextIdle();
+  }
+
   async #after(previous: Promise<void> | undefined): Promise<void> {
     await previous?.catch(reportIfBug);
     this.#queued = undefined;
@@ -68,15 +108,35 @@ export class Checkpointer {
   }
 
   async #make(): Promise<void> {
-    const captured = await this.#host.gradualWrites.whenApplied(() => this.#host.captureReplicas());
-    await this.#host.flushEngine();
+    const captured = await this.#parts.loop.gradualWrites.whenApplied(() => this.captureReplicas());
+    await this.#flushEngine();
     await new Promise<void>((written, failed) => {
       const items = (): readonly LogItem[] => {
-        const complete = this.#host.completeCheckpoint(captured);
+        const complete = this.completeCheckpoint(captured);
         return [...checkpointItems(complete.replicas), ...complete.items];
       };
-      this.#host.writePart({ items, written, failed });
+      this.#parts.loop.writePart({ items, written, failed });
     });
-    await this.#host.dropDeadSegments();
+    await this.#parts.log.dropDeadSegments();
+  }
+
+  /** Returns the current state of every replica, and the tombstones of removed ones. */
+  captureReplicas(): readonly RegionCheckpoint[] {
+    this.idle.checkpointBegins();
+    const replicas = captureReplicas(this.#parts.peers, this.#parts.destruction.tombstones.entries);
+    const name = nameOfCheckpoint(replicas);
+    const kept = this.#parts.observers.flatMap((observer) => observer.checkpoint?.(name, this.#parts.isClosed()) ?? []);
+    if (kept.length > 0) this.#parts.loop.writeToEngine(kept);
+    return replicas;
+  }
+
+  completeCheckpoint(captured: readonly RegionCheckpoint[]): CompletedCheckpoint {
+    return completeCheckpoint(captured, this.#parts.peers, this.#parts.destruction.tombstones.entries, this.#parts.log);
+  }
+
+  /** Resolves when everything applied before the call survives a power cut. */
+  async #flushEngine(): Promise<void> {
+    await this.#parts.loop.rangesDestroyed();
+    await this.#parts.engine.flush();
   }
 }

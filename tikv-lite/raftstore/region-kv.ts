@@ -20,6 +20,7 @@ import type {
 } from '../../pd/index.ts';
 import type { KvReader, WriteOperation } from '../kv/kv-engine.ts';
 import type { LoadSample } from './load-sampler.ts';
+import type { FlowMeter } from './peer/region-report.ts';
 
 export interface RegionKv {
   readonly regionId: RegionId;
@@ -100,7 +101,7 @@ export interface RegionReplica extends RegionKv {
   /** A snapshot is replacing the data, which cannot be read meanwhile. */
   readonly isInstalling: boolean;
   /** The number of snapshot installations begun. An asynchronous read is valid only if this has not changed. */
-  readonly replacements: number;
+  readonly installation: { readonly count: number };
   /** The region is stopped for a merge, and its target may already be writing to the range. */
   readonly isMerging: boolean;
   /** No other replica can be leader while the lease lasts. */
@@ -122,23 +123,30 @@ export interface RegionReplica extends RegionKv {
  * RegionError like `RegionKv.propose`; 'invalid-change' when the rules of raft or of the store forbid the change.
  */
 export interface RegionAdmin extends RegionReplica {
-  /** The total number of reads and writes on this replica. */
-  readonly requests: number;
-  /**
-   * Splits at ascending region keys inside the range. The rightmost part keeps the original id. Returns all resulting
-   * regions in key order.
-   */
-  split(splits: readonly RegionSplit[]): Promise<readonly Region[]>;
-  /** A single change is made directly, and several by joint consensus. An empty list leaves the joint state. */
-  changePeers(changes: readonly PeerChange[]): Promise<Region>;
-  /** Best effort; resolves when the transfer began, or when `to` is the leader already. */
-  transferLeader(to: PeerId): Promise<void>;
-  /** Merges this region into its neighbour `target`; resolves when the merge is prepared, the rest runs by itself. */
-  merge(target: Region): Promise<void>;
-  /** Returns the data for a region heartbeat to PD, with the flow since the last call. */
-  report(): RegionReport;
-  /** Returns the flow since the last call for the store heartbeat, or undefined if there was none. */
-  takeFlow(): SampledFlow | undefined;
+  readonly admin: {
+    /**
+     * Splits at ascending region keys inside the range. The rightmost part keeps the original id. Returns all resulting
+     * regions in key order.
+     */
+    split(splits: readonly RegionSplit[]): Promise<readonly Region[]>;
+    /** A single change is made directly, and several by joint consensus. An empty list leaves the joint state. */
+    changePeers(changes: readonly PeerChange[]): Promise<Region>;
+  };
+  readonly leadership: {
+    /** Best effort; resolves when the transfer began, or when `to` is the leader already. */
+    transfer(to: PeerId): Promise<void>;
+  };
+  readonly merging: {
+    /** Merges this region into its neighbour `target`; resolves when the merge is prepared, the rest runs by itself. */
+    prepare(target: Region): Promise<void>;
+  };
+  readonly statistics: {
+    readonly flow: FlowMeter;
+    /** Returns the data for a region heartbeat to PD, with the flow since the last call. */
+    report(): RegionReport;
+    /** Returns the flow since the last call for the store heartbeat, or undefined if there was none. */
+    takeFlow(): SampledFlow | undefined;
+  };
 }
 
 /** A region's traffic during an interval, with a sample of its requests. */

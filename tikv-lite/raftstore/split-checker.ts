@@ -44,7 +44,7 @@ export interface CheckedRegion extends RegionKv {
 
 export interface CheckedStore {
   readonly engine: KvEngine;
-  readonly checkedRegions: Iterable<CheckedRegion>;
+  readonly regions: Iterable<CheckedRegion>;
 }
 
 export interface SplitCheckerOptions {
@@ -103,7 +103,7 @@ export class SplitChecker {
     this.#isChecking = true;
     try {
       const due: CheckedRegion[] = [];
-      for (const region of store.checkedRegions) if (region.isLeader && this.#isDue(region)) due.push(region);
+      for (const region of store.regions) if (region.isLeader && this.#isDue(region)) due.push(region);
       for (const region of due) {
         if (this.#rounds.isClosed) return;
         const keys = await (this.#measuring = this.#measure(store.engine, region));

@@ -13,7 +13,6 @@
 import { type Env, type Logger, memoryShares, reportIfBug, type StoreId } from '../../base/index.ts';
 import type { Entry, Message, Ready, Snapshot } from '../../raft/index.ts';
 import type { KvEngine, WriteOperation } from '../kv/kv-engine.ts';
-import type { GroupPart } from './checkpointer.ts';
 import { CommitBroadcast } from './commit-broadcast.ts';
 import { DiskSpace } from './disk-space.ts';
 import type { FlowControl } from './flow-control.ts';
@@ -36,6 +35,14 @@ import { WriteBackpressure } from './write-backpressure.ts';
 export type LoopPeer = SendingPeer &
   ReceivingPeer &
   Pick<Peer, 'peer' | 'region' | 'published' | 'proposals' | 'applier' | 'abandon' | 'resign'>;
+
+/** Log items that must be written in one group, with their completion callbacks. */
+export interface GroupPart {
+  /** Called when the group is put together. */
+  items(): readonly LogItem[];
+  written(): void;
+  failed(error: Error): void;
+}
 
 /** What the loop needs of its store. */
 export interface LoopHost<P extends LoopPeer> {

@@ -48,7 +48,7 @@ class MemoryRegion implements RegionReplica {
   readonly appliedIndex = INITIAL_INDEX;
   readonly isInstalling = false;
   readonly isMerging = false;
-  readonly replacements = 0;
+  readonly installation = { count: 0 };
   /** Created for the first subscriber. */
   feeds: RegionFeeds | undefined;
   readonly #engine: MemoryEngine;

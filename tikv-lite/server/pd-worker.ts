@@ -154,16 +154,16 @@ export class PdWorker implements RegionObserver {
    */
   requestSplit(region: Region, keys: readonly Key[]): Promise<readonly Region[]> {
     const { clock, timers } = this.#options;
-    const requests = (): number => this.#store?.region(region.regionId)?.requests ?? 0;
+    const requests = (): number => this.#store?.region(region.regionId)?.statistics.flow.requests ?? 0;
     return splitInSteps(region, keys, (part, some) => this.#split(part, some), { clock, timers, requests });
   }
 
   async #split(region: Region, keys: readonly Key[]): Promise<readonly Region[]> {
     const { regionId } = region;
-    const admin = this.#store?.region(regionId);
-    if (admin === undefined) throw new RegionError('region-not-found', regionId, `region ${regionId} is not here`);
-    if (!admin.isLeader) {
-      throw new RegionError('not-leader', regionId, `region ${regionId} is led elsewhere`, { leader: admin.leader });
+    const replica = this.#store?.region(regionId);
+    if (replica === undefined) throw new RegionError('region-not-found', regionId, `region ${regionId} is not here`);
+    if (!replica.isLeader) {
+      throw new RegionError('not-leader', regionId, `region ${regionId} is led elsewhere`, { leader: replica.leader });
     }
     const ids = await this.#pd.askBatchSplit(region, keys.length);
     const taken = ids.find(({ newRegionId }) => this.#store?.region(newRegionId) !== undefined);
@@ -174,7 +174,7 @@ export class PdWorker implements RegionObserver {
       const one = ids[at];
       return one === undefined ? [] : [{ splitKey, ...one }];
     });
-    const parts = await admin.split(splits);
+    const parts = await replica.admin.split(splits);
     await this.#pd.reportBatchSplit(parts);
     return parts;
   }
@@ -222,9 +222,14 @@ export class PdWorker implements RegionObserver {
   }
 
   #tell(regionId: RegionId): void {
-    const admin = this.#store?.region(regionId);
-    if (this.#rounds.isClosed || admin === undefined || !admin.isLeader) return;
-    this.#pd.regionHeartbeat({ region: admin.region, leader: admin.peer, term: admin.term, ...admin.report() });
+    const replica = this.#store?.region(regionId);
+    if (this.#rounds.isClosed || replica === undefined || !replica.isLeader) return;
+    this.#pd.regionHeartbeat({
+      region: replica.region,
+      leader: replica.peer,
+      term: replica.term,
+      ...replica.statistics.report(),
+    });
   }
 
   async #tellOfStore(): Promise<void> {
@@ -273,16 +278,17 @@ export class PdWorker implements RegionObserver {
 
   async #obey(instruction: RegionInstruction): Promise<void> {
     const { regionId, epoch, target } = instruction;
-    const admin = this.#store?.region(regionId);
-    if (this.#rounds.isClosed || admin === undefined || !admin.isLeader || admin.peer.peerId !== target.peerId) return;
-    if (compareEpochs(admin.epoch, epoch) !== 0) {
+    const replica = this.#store?.region(regionId);
+    if (this.#rounds.isClosed || replica === undefined || !replica.isLeader || replica.peer.peerId !== target.peerId)
+      return;
+    if (compareEpochs(replica.epoch, epoch) !== 0) {
       this.#tellSoon(regionId);
       return;
     }
     if (this.#busy.has(regionId)) return;
     this.#busy.add(regionId);
     try {
-      await this.#carryOut(admin, instruction);
+      await this.#carryOut(replica, instruction);
     } catch (error) {
       if (!(error instanceof RegionError) && !(error instanceof PdError)) throw error;
       this.#options.logger?.info(
@@ -295,18 +301,18 @@ export class PdWorker implements RegionObserver {
     }
   }
 
-  async #carryOut(admin: RegionAdmin, instruction: RegionInstruction): Promise<void> {
+  async #carryOut(replica: RegionAdmin, instruction: RegionInstruction): Promise<void> {
     switch (instruction.kind) {
       case 'transfer-leader':
-        return await admin.transferLeader(instruction.to.peerId);
+        return await replica.leadership.transfer(instruction.to.peerId);
       case 'change-peers':
-        await admin.changePeers(instruction.changes);
+        await replica.admin.changePeers(instruction.changes);
         return;
       case 'merge':
-        return await admin.merge(instruction.into);
+        return await replica.merging.prepare(instruction.into);
       case 'split': {
-        const keys = instruction.keys.length > 0 ? instruction.keys : await this.#options.findSplitKeys?.(admin);
-        if (keys !== undefined && keys.length > 0) await this.requestSplit(admin.region, keys);
+        const keys = instruction.keys.length > 0 ? instruction.keys : await this.#options.findSplitKeys?.(replica);
+        if (keys !== undefined && keys.length > 0) await this.requestSplit(replica.region, keys);
         return;
       }
       default:

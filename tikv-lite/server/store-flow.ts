@@ -39,7 +39,7 @@ export class StoreFlowMeter {
     const busy: (SampledFlow & Pick<RegionFlow, 'regionId'>)[] = [];
     const active: SampledFlow[] = [];
     for (const region of regions) {
-      const sampled = region.takeFlow();
+      const sampled = region.statistics.takeFlow();
       if (sampled === undefined || !region.isLeader) continue;
       active.push(sampled);
       const { flow } = sampled;

@@ -426,5 +426,5 @@ function heirOf({ region, peer }: RegionKv, attempt: number): PeerId | undefined
 
 /** If the transfer fails, the region holds an election later. */
 async function transfer(admin: RegionAdmin, heir: PeerId): Promise<void> {
-  await admin.transferLeader(heir).catch(reportIfBug);
+  await admin.leadership.transfer(heir).catch(reportIfBug);
 }

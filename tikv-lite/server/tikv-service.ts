@@ -181,12 +181,12 @@ function storeMethods(
       if (keys.length === 0) return { regions: [regionToProto(region.region)], errors: [] };
       const split = async (part: Region, some: readonly Key[]): Promise<readonly Region[]> => {
         const ids = await pd.askBatchSplit(part, some.length);
-        return await region.split(some.map((splitKey, at) => ({ splitKey, ...ids[at]! })));
+        return await region.admin.split(some.map((splitKey, at) => ({ splitKey, ...ids[at]! })));
       };
       const regions = await splitInSteps(region.region, keys, split, {
         clock,
         timers,
-        requests: () => region.requests,
+        requests: () => region.statistics.flow.requests,
       });
       const messages = regions.map(regionToProto);
       return { regions: messages, left: messages[0], right: messages.at(-1), errors: [] };

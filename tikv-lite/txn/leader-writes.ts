@@ -5,7 +5,7 @@
  * table take effect in the same synchronous step in which its writes become visible. Prewrite locks are the exception:
  * they enter the lock table before the proposal.
  *
- * If the outcome of a proposal is unknown, the lock table may no longer match the stored data. The `TransactionRegion`
+ * If the outcome of a proposal is unknown, the lock table may no longer match the stored data. The `RegionLifecycle`
  * is then notified, and decides which requests it can still serve.
  */
 

@@ -20,7 +20,7 @@ export interface RangeWatch {
 
 interface WatchedRegion {
   readonly range: KeyRange;
-  watchRanges(startTs: Ts, reads: readonly RangeRead[]): RangeWatch;
+  readonly rangeLocks: { watch(startTs: Ts, reads: readonly RangeRead[]): RangeWatch };
 }
 
 interface SharedWatches {
@@ -72,7 +72,11 @@ export class RangeWatches {
         start = endOf(region.range);
       }
     }
-    return { reads, watches: Array.from(groups, ([region, parts]) => region.watchRanges(startTs, parts)), users: 0 };
+    return {
+      reads,
+      watches: Array.from(groups, ([region, parts]) => region.rangeLocks.watch(startTs, parts)),
+      users: 0,
+    };
   }
 }
 

@@ -94,7 +94,7 @@ export class RegionHost implements RegionObserver {
 
   /** The lock waits in the regions led here. */
   get lockWaits(): readonly LockWait[] {
-    return this.regions.flatMap((region) => region.lockWaits);
+    return this.regions.flatMap((region) => region.waits.present());
   }
 
   #leadsFirst(): boolean {
@@ -111,7 +111,7 @@ export class RegionHost implements RegionObserver {
    * serves.
    */
   untilStarted(regionId: RegionId): Promise<void> | undefined {
-    if (this.#regions.get(regionId)?.isStarting === false) return undefined;
+    if (this.#regions.get(regionId)?.lifecycle.isStarting === false) return undefined;
     let start = this.#starts.get(regionId);
     if (start === undefined) {
       let end = (): void => undefined;
@@ -155,23 +155,23 @@ export class RegionHost implements RegionObserver {
 
   /** Resolves when all regions led here serve. */
   async untilServing(): Promise<void> {
-    for (const region of this.regions) await region.untilServing();
+    for (const region of this.regions) await region.lifecycle.untilServing();
   }
 
   /** Ends all waits. */
   close(): void {
     this.concurrency.deferredCommits?.flush();
-    for (const region of this.#regions.values()) region.close();
+    for (const region of this.#regions.values()) region.lifecycle.close();
     this.deadlocks?.close();
   }
 
   becameLeader(kv: RegionKv): void {
     let region = this.#regions.get(kv.regionId);
     if (region === undefined) region = this.#open(kv);
-    else if (kv.term !== FIRST_TERM_OF_A_CHILD) region.disinherit();
+    else if (kv.term !== FIRST_TERM_OF_A_CHILD) region.lifecycle.disinherit();
     // The replica reads only after this callback.
     const led = region;
-    void Promise.resolve().then(() => led.lead());
+    void Promise.resolve().then(() => led.lifecycle.lead());
   }
 
   lostLeadership(regionId: RegionId): void {
@@ -185,20 +185,20 @@ export class RegionHost implements RegionObserver {
   split(parent: RegionKv, parts: readonly RegionKv[]): void {
     const region = this.#regions.get(parent.regionId);
     if (region === undefined) return;
-    const moved = region.shrink();
+    const moved = region.lifecycle.shrink();
     for (const part of parts) {
       if (part.regionId === parent.regionId) continue;
       assert(!this.#regions.has(part.regionId), 'a split creates a region only once');
-      this.#open(part).inherit(moved);
+      this.#open(part).lifecycle.inherit(moved);
     }
   }
 
   merged(source: RegionId, target: RegionKv): void {
-    const locks = this.#regions.get(source)?.mergedLocks;
-    if (locks !== undefined) this.#regions.get(target.regionId)?.inherit(locks);
+    const locks = this.#regions.get(source)?.lifecycle.mergedLocks;
+    if (locks !== undefined) this.#regions.get(target.regionId)?.lifecycle.inherit(locks);
     this.#drop(source, 'epoch-not-match', 'the region was merged into its neighbour');
     this.#sorted = undefined;
-    this.#regions.get(target.regionId)?.grow();
+    this.#regions.get(target.regionId)?.lifecycle.grow();
   }
 
   changed(): void {
@@ -207,7 +207,7 @@ export class RegionHost implements RegionObserver {
 
   beforeReplicaRead(kv: RegionKv, readTs: Ts): Promise<void> | undefined {
     this.concurrency.maxTs.advance(readTs);
-    return this.#regions.get(kv.regionId)?.beforeReplicaRead(readTs);
+    return this.#regions.get(kv.regionId)?.pending.beforeReplicaRead(readTs);
   }
 
   /**
@@ -216,12 +216,12 @@ export class RegionHost implements RegionObserver {
    * transactions in `except` may still commit below it.
    */
   resolvedTs(regionId: RegionId, freshTs: Ts, except?: ReadonlySet<Ts>): Ts {
-    return this.#regions.get(regionId)?.resolvedTs(freshTs, except) ?? NO_TS;
+    return this.#regions.get(regionId)?.pending.resolvedTs(freshTs, except) ?? NO_TS;
   }
 
   beforeHandover(kv: RegionKv): Promise<void> | undefined {
     this.concurrency.deferredCommits?.flush();
-    return this.#regions.get(kv.regionId)?.persistLocks();
+    return this.#regions.get(kv.regionId)?.lifecycle.persistLocks();
   }
 
   #open(kv: RegionKv): TransactionRegion {
@@ -253,6 +253,6 @@ export class RegionHost implements RegionObserver {
     if (region === undefined) return;
     this.#regions.delete(regionId);
     this.#sorted = undefined;
-    region.end(new RegionError(kind, regionId, message));
+    region.lifecycle.end(new RegionError(kind, regionId, message));
   }
 }

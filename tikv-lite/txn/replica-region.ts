@@ -62,7 +62,7 @@ export class ReplicaRegion implements CoprocessorRegion {
     this.#source = source;
     this.#reader = source.kv.readApplied();
     this.#version = source.kv.epoch.version;
-    this.#replacements = source.kv.replacements;
+    this.#replacements = source.kv.installation.count;
   }
 
   /** Carries out a call that has a read timestamp. */
@@ -136,7 +136,7 @@ export class ReplicaRegion implements CoprocessorRegion {
     const { kv } = this.#source;
     if (!this.#source.isHere()) throw refused('region-not-found', kv, 'the replica was removed');
     if (kv.epoch.version !== this.#version) throw epochNotMatch(kv);
-    if (kv.replacements !== this.#replacements)
+    if (kv.installation.count !== this.#replacements)
       throw refused('read-index-not-ready', kv, 'a snapshot arrived while the region was read');
     return value;
   }

@@ -97,7 +97,7 @@ export class StoreKvService implements KvService, OwnStore {
     const kv = this.#store.region(regionId);
     if (kv?.peer.peerId !== peer.peerId || kv.epoch.version !== epoch.version || staleRead === true) return undefined;
     const region = kv.isLeader && kv.hasLease ? this.#host.region(regionId) : undefined;
-    return region?.isStarting === false ? region : undefined;
+    return region?.lifecycle.isStarting === false ? region : undefined;
   }
 
   /** Waits until the region serves, reads from a follower, or rejects with the reason why neither is possible. */
@@ -188,7 +188,7 @@ export class StoreKvService implements KvService, OwnStore {
    * sooner.
    */
   #isBeingElected(regionId: RegionId): boolean {
-    if (this.#host.region(regionId)?.isStarting !== true) return false;
+    if (this.#host.region(regionId)?.lifecycle.isStarting !== true) return false;
     const kv = this.#store.region(regionId);
     return kv !== undefined && kv.leader === undefined;
   }

@@ -257,7 +257,9 @@ class RoutedTransaction implements Transaction {
     const { ranges } = this.#main;
     if (ranges === undefined) return undefined;
     return {
-      ...ranges,
+      areLocked: ranges.areLocked,
+      announceWrites: () => ranges.announceWrites(),
+      forgetSince: (ts) => ranges.forgetSince(ts),
       lockingScan: (range, mode) => (isTemporary(range.start) ? undefined : ranges.lockingScan(range, mode)),
       prefetch: (range, readTs) => (isTemporary(range.start) ? undefined : ranges.prefetch(range, readTs)),
       lock: (locks, options) => (isTemporary(locks[0]?.range.start) ? undefined : ranges.lock(locks, options)),

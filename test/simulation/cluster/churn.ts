@@ -146,12 +146,12 @@ export class Churn {
       case 'transfer': {
         const to = leader.region.peers[this.#random.below(leader.region.peers.length)];
         if (to === undefined || to.peerId === leader.peerId) return false;
-        await leader.transferLeader(to.peerId);
+        await leader.leadership.transfer(to.peerId);
         return true;
       }
       case 'leave-joint':
         if (!isJoint(leader.region)) return false;
-        await leader.changePeers([]);
+        await leader.admin.changePeers([]);
         return true;
       default:
         return await this.#move(deed, leader);
@@ -208,7 +208,7 @@ export class Churn {
     }
     const isOutdated = leader.region !== region;
     if (changes.length === 0 || isOutdated) return false;
-    await leader.changePeers(changes);
+    await leader.admin.changePeers(changes);
     return true;
   }
 
@@ -230,7 +230,7 @@ export function isJoint(region: Region): boolean {
 
 async function merged(leader: Peer, target: Peer | undefined): Promise<boolean> {
   if (target === undefined) return false;
-  await leader.merge(target.region);
+  await leader.merging.prepare(target.region);
   return true;
 }
 

@@ -235,5 +235,5 @@ function difference(a: string, b: string): string {
 
 /** Returns whether `read` would succeed now, without waking the peer as `read` does. */
 function canRead(store: Store, peer: Peer): boolean {
-  return peer.isServing && !peer.isMerging && peer.hasLease && store.readRefusal() === undefined;
+  return peer.isServing && !peer.isMerging && peer.hasLease && store.admission.readRefusal() === undefined;
 }

@@ -177,7 +177,7 @@ class PartialRun {
     if (trouble === 'failed') return;
     for (const peer of this.cluster.stores.flatMap(({ peers }) => peers.filter(({ isLeader }) => isLeader))) {
       const unfit = store.peer(peer.regionId);
-      if (unfit !== undefined) peer.transferLeader(unfit.peerId).catch(() => undefined);
+      if (unfit !== undefined) peer.leadership.transfer(unfit.peerId).catch(() => undefined);
     }
     check(!(await this.cluster.run(WATCH_MS, () => leads(store))), () => `${name} leads again despite ${trouble}`);
   }

@@ -49,14 +49,14 @@ async function split(stores: Stores, keys: readonly Key[], indexStore = 1): Prom
   const { world, cluster } = stores;
   for (const key of keys) {
     const leader = await leaderOf(stores, key);
-    await world.settle(leader.split([{ splitKey: regionKeyOf(key), ...cluster.splitIds(leader.region) }]));
+    await world.settle(leader.admin.split([{ splitKey: regionKeyOf(key), ...cluster.splitIds(leader.region) }]));
     await world.run(ROUND_TRIP_MS);
   }
   for (const key of keys) {
     const leader = await leaderOf(stores, key);
     const target = leader.region.peers.find(({ storeId }) => storeId === (key.endsWith('i') ? indexStore : 1));
     if (target?.peerId !== leader.peer.peerId)
-      await world.settle(leader.transferLeader(defined(target, 'a peer').peerId));
+      await world.settle(leader.leadership.transfer(defined(target, 'a peer').peerId));
     await world.run(ROUND_TRIP_MS);
   }
 }
@@ -85,7 +85,7 @@ async function measure(indexStore?: number): Promise<Record<string, string>> {
   for (const key of keys) {
     const leader = await leaderOf(stores, key);
     // PD must not move the leaders during the measurement.
-    leader.transferLeader = () => Promise.resolve();
+    leader.leadership.transfer = () => Promise.resolve();
     const propose = leader.propose.bind(leader);
     leader.propose = (...args) => {
       entries++;

@@ -31,7 +31,7 @@ test('filters, aggregates and limits run on the stores', async (context) => {
   const splits = keys.filter((_, i) => i % 97 === 50).slice(0, 6);
   const region = node.store.regionOf(splits[0]!)!;
   const ids = await cluster.driver.askBatchSplit(region.region, splits.length);
-  await region.split(ids.map((each, at) => ({ ...each, splitKey: regionKeyOf(splits[at]!) })));
+  await region.admin.split(ids.map((each, at) => ({ ...each, splitKey: regionKeyOf(splits[at]!) })));
   assert.ok(node.store.regions.length >= 6);
 
   const plan = await sql.query('explain format=brief select count(*) from t where b = 3');
@@ -50,7 +50,7 @@ test('filters, aggregates and limits run on the stores', async (context) => {
     for (const at of [20, 80, 130, 220]) {
       const parent = node.store.regionOf(keys[at]!)!;
       const [id] = await cluster.driver.askBatchSplit(parent.region, 1);
-      await parent.split([{ ...id!, splitKey: regionKeyOf(keys[at]!) }]);
+      await parent.admin.split([{ ...id!, splitKey: regionKeyOf(keys[at]!) }]);
     }
   };
   const reading = async (): Promise<void> => {

@@ -127,7 +127,7 @@ test('another client rolls an async commit back if the range has changed between
 for (const change of ['split', 'transfer'])
   test(`a watch keeps writers out, and vouches for nothing after a ${change}`, async () => {
     const { stores, holder, settle, regionAt, intrude } = await open({ moves: change === 'transfer' });
-    const watch = regionAt('c').watchRanges(holder.startTs, [{ range: RANGE, sinceTs: holder.startTs }]);
+    const watch = regionAt('c').rangeLocks.watch(holder.startTs, [{ range: RANGE, sinceTs: holder.startTs }]);
     await settle(() => watch.searched);
     await assert.rejects(intrude());
     assert.ok(watch.isUnchanged());
@@ -196,7 +196,7 @@ async function openApart() {
   const opened = await open({ moves: true });
   const { stores, own, holder, prepare } = opened;
   await stores.moveLeader('c', 2);
-  for (const name of ['c', 'n']) (await stores.leaderAt(name)).transferLeader = () => Promise.resolve();
+  for (const name of ['c', 'n']) (await stores.leaderAt(name)).leadership.transfer = () => Promise.resolve();
   await prepare(['n']);
   /** Commits, and runs `meanwhile` after the validation and before the prewrite. */
   const commitAround = async (meanwhile: () => Promise<unknown>) => {
@@ -230,7 +230,7 @@ test('a later reader waits for a reserved commit and sees it, and the resolved t
   const { commitTs } = await commitAround(async () => {
     const ts = await stores.now(other.storage);
     read = other.storage.snapshot(ts).get(key('n'));
-    resolvedTs = regionAt('n').resolvedTs(ts);
+    resolvedTs = regionAt('n').pending.resolvedTs(ts);
     await stores.world.run(30);
   });
   assert.equal(text((await settle(() => read)) as Uint8Array), 'new');
@@ -243,7 +243,7 @@ for (const loss of ['expiry', 'reload', 'split'])
     const { stores, other, settle, regionAt, commitAround } = await openApart();
     let readTs = 0n as Ts;
     const { commitTs } = await commitAround(async () => {
-      if (loss === 'reload') regionAt('n').reload();
+      if (loss === 'reload') regionAt('n').lifecycle.reload();
       if (loss === 'split') await stores.split('o');
       readTs = await stores.now(other.storage);
       assert.equal(text(await settle(() => other.storage.snapshot(readTs).get(key('n')))), 'old');

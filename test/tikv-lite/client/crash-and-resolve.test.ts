@@ -224,8 +224,8 @@ test('a commit deep in history is found although its pages come later', async ()
   const concurrency = new ConcurrencyManager();
   const { oracle, machine } = cluster;
   const service = new TransactionRegion({ kv: region!, concurrency, timers: machine.timers, oracle });
-  service.lead();
-  await service.untilServing();
+  service.lifecycle.lead();
+  await service.lifecycle.untilServing();
   const status = await service.checkTxnStatus({
     primary: key('a'),
     lockTs: startTs,

@@ -45,12 +45,16 @@ test('point reads stay fast while their region becomes four hundred', async () =
   const leader = await stores.leaderAt(rowKey(0));
   const keys = Array.from({ length: ROWS - 1 }, (_, i) => regionKeyOf(keyOf(rowKey(i + 1))));
   const split = async (region: Region, some: readonly Key[]): Promise<readonly Region[]> => {
-    const made = await leader.split(some.map((splitKey) => ({ splitKey, ...cluster.splitIds(region) })));
+    const made = await leader.admin.split(some.map((splitKey) => ({ splitKey, ...cluster.splitIds(region) })));
     await stores.pd.reportBatchSplit(made);
     return made;
   };
   const { clock, timers } = cluster.node(leader.peer.storeId).machine;
-  const parts = splitInSteps(leader.region, keys, split, { clock, timers, requests: () => leader.requests });
+  const parts = splitInSteps(leader.region, keys, split, {
+    clock,
+    timers,
+    requests: () => leader.statistics.flow.requests,
+  });
   assert.equal((await world.settle(parts)).length, ROWS);
   await world.run(1000);
   isOver = true;
@@ -67,7 +71,7 @@ test('a region that nobody uses is split sooner than one in use', async () => {
     const leader = await stores.leaderAt(rowKey(0));
     const keys = Array.from({ length: 80 }, (_, i) => regionKeyOf(keyOf(rowKey(i + 1))));
     const split = (region: Region, some: readonly Key[]): Promise<readonly Region[]> =>
-      leader.split(some.map((splitKey) => ({ splitKey, ...cluster.splitIds(region) })));
+      leader.admin.split(some.map((splitKey) => ({ splitKey, ...cluster.splitIds(region) })));
     const { clock, timers } = cluster.node(leader.peer.storeId).machine;
     const beganMs = world.queue.nowMs;
     const requests = (): number => (isInUse ? world.queue.nowMs : 0);

@@ -296,7 +296,7 @@ export class Stores {
     const at = keyOf(key);
     const leader = await this.leaderAt(key);
     const ids = this.cluster.splitIds(leader.region);
-    const regions = await this.world.settle(leader.split([{ splitKey: regionKeyOf(at), ...ids }]));
+    const regions = await this.world.settle(leader.admin.split([{ splitKey: regionKeyOf(at), ...ids }]));
     for (const { regionId } of regions) await this.cluster.untilLed(regionId);
   }
 
@@ -309,7 +309,7 @@ export class Stores {
     const leader = this.cluster.leaderOf(regionId);
     if (leader === undefined) return false;
     const ids = this.cluster.splitIds(leader.region);
-    return leader.split([{ splitKey: regionKeyOf(keyOf(key)), ...ids }]).then(
+    return leader.admin.split([{ splitKey: regionKeyOf(keyOf(key)), ...ids }]).then(
       () => true,
       () => false,
     );
@@ -324,7 +324,8 @@ export class Stores {
       ?.store.regions.find(
         ({ region }) => region.range.end !== undefined && region.range.end === source?.region.range.start,
       );
-    if (source !== undefined && target !== undefined) await source.merge(target.region).catch(() => undefined);
+    if (source !== undefined && target !== undefined)
+      await source.merging.prepare(target.region).catch(() => undefined);
   }
 
   /** Tries once to hand the leadership over the region of `key` to another store. */
@@ -332,7 +333,8 @@ export class Stores {
     const regionId = this.regionAt(key);
     const leader = regionId === undefined ? undefined : this.cluster.leaderOf(regionId);
     const target = leader?.region.peers.find((peer) => peer.storeId === storeId);
-    if (leader !== undefined && target !== undefined) await leader.transferLeader(target.peerId).catch(() => undefined);
+    if (leader !== undefined && target !== undefined)
+      await leader.leadership.transfer(target.peerId).catch(() => undefined);
   }
 
   async leaderAt(key: string) {
@@ -348,7 +350,7 @@ export class Stores {
       const leader = await this.leaderAt(key);
       if (leader.peer.storeId === storeId) return;
       const target = leader.region.peers.find((peer) => peer.storeId === storeId);
-      const transfer = leader.transferLeader(defined(target, 'a replica there').peerId);
+      const transfer = leader.leadership.transfer(defined(target, 'a replica there').peerId);
       await this.world.settle(transfer.catch(() => undefined));
       const isThere = (): boolean => this.cluster.leaderOf(leader.regionId)?.peer.storeId === storeId;
       await this.world.run(3000, isThere);

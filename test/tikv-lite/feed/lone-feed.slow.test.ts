@@ -306,7 +306,7 @@ test('a large transaction is told once its primary is committed, long before its
   await large.commit(['row1'], commitTs);
   await reachNow(host, folding);
   assert.deepEqual(folding.contents(), { row1: 'A', row2: 'B', row4: 'D', row5: 'e' });
-  assert.equal(host.lone.node.host.regions[0]!.largeTransactions.length, 1);
+  assert.equal(host.lone.node.host.regions[0]!.pending.largeTransactions.length, 1);
   const late = new Folding(host.lone.feed, commitTs, 'row', files);
   const late2 = new Folding(host.lone.feed, NO_TS, 'row', files);
   await reachNow(host, late);

@@ -13,10 +13,12 @@ test('a replica that knows nothing keeps its vote where an older one of its regi
   const { region } = await cluster.untilLed(FIRST_REGION);
   const removed = defined(region.peers[2], 'the replica on store 3');
   if ((await cluster.untilLed(FIRST_REGION)).peer.storeId === 3) {
-    await cluster.admin(FIRST_REGION, (leader) => leader.transferLeader(defined(region.peers[0], 'store 1').peerId));
+    await cluster.admin(FIRST_REGION, (leader) =>
+      leader.leadership.transfer(defined(region.peers[0], 'store 1').peerId),
+    );
     await cluster.until('store 1 leads', () => cluster.leaderOf(FIRST_REGION)?.peer.storeId === 1);
   }
-  await cluster.admin(FIRST_REGION, (leader) => leader.changePeers([{ kind: 'remove', peer: removed }]));
+  await cluster.admin(FIRST_REGION, (leader) => leader.admin.changePeers([{ kind: 'remove', peer: removed }]));
   const node = cluster.node(3);
   await cluster.until('it is gone', () => node.store.region(FIRST_REGION) === undefined);
   await node.stop();

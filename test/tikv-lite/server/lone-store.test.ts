@@ -134,7 +134,7 @@ test('a store from before there was a driver is taken over with its regions and 
   const [whole] = old.regions;
   assert.ok(whole !== undefined);
   const splitKey = regionKeyOf(keyOf('m'));
-  await world.settle(whole.split([{ splitKey, newRegionId: 40 as RegionId, newPeerIds: [41 as PeerId] }]));
+  await world.settle(whole.admin.split([{ splitKey, newRegionId: 40 as RegionId, newPeerIds: [41 as PeerId] }]));
   const { clusterId } = old;
   await world.settle(old.close());
   const { lone, storage } = await host.open();

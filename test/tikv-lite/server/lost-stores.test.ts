@@ -142,10 +142,10 @@ test('where nothing is left an empty region begins, and another driver finishes 
   // Store 1 holds the right half only.
   const noReplicas = { kind: 'set', name: 'replica-schedule-limit', value: '0' } as const;
   await cluster.world.settle(machines.driver.admin.ask(noReplicas));
-  await cluster.admin(left.regionId, (leader) => leader.transferLeader(left.peers[1]?.peerId ?? assert.fail()));
+  await cluster.admin(left.regionId, (leader) => leader.leadership.transfer(left.peers[1]?.peerId ?? assert.fail()));
   await cluster.until('store 2 leads', () => cluster.leaderOf(left.regionId)?.peer.storeId === 2);
   const own = left.peers.find(({ storeId }) => storeId === 1) ?? assert.fail('a peer');
-  await cluster.admin(left.regionId, (leader) => leader.changePeers([{ kind: 'remove', peer: own }]));
+  await cluster.admin(left.regionId, (leader) => leader.admin.changePeers([{ kind: 'remove', peer: own }]));
   await cluster.world.run(1000);
   for (const lost of [2, 3]) cluster.node(lost).crash();
   await cluster.world.run(25_000);

@@ -55,7 +55,7 @@ test('one store, many regions: pessimistic locks, waiting, values, a scan across
   await put(cluster, ...letters.map((letter) => [letter, `of ${letter}`] as const));
   const region = nodes[0]!.node.store.regionOf(keyOf('a'))!;
   const ids = await cluster.driver.askBatchSplit(region.region, 2);
-  await region.split(ids.map((each, at) => ({ ...each, splitKey: regionKeyOf(keyOf(['c', 'f'][at]!)) })));
+  await region.admin.split(ids.map((each, at) => ({ ...each, splitKey: regionKeyOf(keyOf(['c', 'f'][at]!)) })));
   assert.deepEqual(
     await all(cluster),
     letters.map((letter) => `${letter}=of ${letter}`),
@@ -113,7 +113,7 @@ test('the prewrites for three regions of one store leave in one message, and so 
   await put(cluster, ['a', '0']);
   const region = cluster.nodes[0]!.node.store.regionOf(keyOf('a'))!;
   const ids = await cluster.driver.askBatchSplit(region.region, 2);
-  await region.split(ids.map((each, at) => ({ ...each, splitKey: regionKeyOf(keyOf(['c', 'f'][at]!)) })));
+  await region.admin.split(ids.map((each, at) => ({ ...each, splitKey: regionKeyOf(keyOf(['c', 'f'][at]!)) })));
   for (const name of 'adg') await put(cluster, [name, '1']);
   encode.mock.resetCalls();
   await put(cluster, ['a', '2'], ['d', '2'], ['g', '2']);

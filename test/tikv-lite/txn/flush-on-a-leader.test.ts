@@ -29,7 +29,7 @@ class Flushing {
     const oracle = { getTs: () => 1n as Ts };
     const concurrency = new ConcurrencyManager();
     const region = new TransactionRegion({ kv, concurrency, timers: machine.timers, oracle });
-    region.lead();
+    region.lifecycle.lead();
     const run = async (ms: number): Promise<void> => {
       await world.run(ms);
     };
@@ -81,9 +81,9 @@ test('flushes are read back and committed, and block readers meanwhile', async (
   assert.deepEqual(await txn.flush(1, { a: 'late' }), { kind: 'ok' });
   assert.deepEqual(await txn.flushed('a', 'b', 'p', 'x'), [`a=${LONG}`, 'b=2', 'p=1']);
   assert.ok(await txn.blocks('a'));
-  assert.equal(txn.region.resolvedTs(180n as Ts), START - 1n);
+  assert.equal(txn.region.pending.resolvedTs(180n as Ts), START - 1n);
   assert.deepEqual(await txn.commit('p', 'a', 'b'), ['1', LONG, '2']);
-  assert.equal(txn.region.resolvedTs(220n as Ts), 220n);
+  assert.equal(txn.region.pending.resolvedTs(220n as Ts), 220n);
 });
 
 test('a flush that the log refuses leaves the locks of the one before it, and none of its own', async () => {
@@ -130,7 +130,7 @@ test('a flush that is refused after its key went to another region leaves no loc
   txn.kv.failures.push('epoch-not-match');
   const late = assert.rejects(txn.flush(2, { a: '2', p: '2' }), { kind: 'epoch-not-match' });
   Object.assign(txn.kv, { regionRange: { start: keyOf(''), end: keyOf('m') } });
-  txn.region.shrink();
+  txn.region.lifecycle.shrink();
   txn.kv.release();
   await late;
   assert.equal(txn.region.lockCount, 1);

@@ -7,7 +7,6 @@ import type { Transaction, TransactionOptions } from '../../../tikv-lite/index.t
 import { keyByKey } from '../../../tikv-lite/kv/sorted-batch.ts';
 import { dataKey, statusKey } from '../../../tikv-lite/mvcc/keys.ts';
 import { commitTsOf, decodeStatus, newestStatusOf } from '../../../tikv-lite/mvcc/version.ts';
-import { Checkpointer } from '../../../tikv-lite/raftstore/checkpointer.ts';
 import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
 import { copyInMemory } from '../../../tikv-lite/server/memory-copies.ts';
 import { TransactionRegion } from '../../../tikv-lite/txn/transaction-region.ts';
@@ -279,7 +278,7 @@ for (const stage of STAGES) {
     const host = await Host.withRows();
     const { committed } = await host.commitUntil(await host.update(), stage);
     const split = { splitKey: regionKeyOf(KEYS.at(-9)!), newRegionId: 40 as RegionId, newPeerIds: [41 as PeerId] };
-    await host.settle(host.store.regions[0]!.split([split]));
+    await host.settle(host.store.regions[0]!.admin.split([split]));
     assert.equal(host.isNew(FIRST), host.isNew(LAST));
     await host.settle(committed);
     assert.deepEqual(await host.contents(), allRows(NEW));
@@ -291,12 +290,12 @@ test('a checkpoint and a copy of the store wait for the rest of a partly applied
   const host = await Host.withRows();
   await host.commitUntil(await host.update(), 'partly applied');
   const wasComplete: boolean[] = [];
-  const capture = host.store.captureReplicas.bind(host.store);
-  t.mock.method(host.store, 'captureReplicas', () => {
+  const capture = host.store.checkpointer.captureReplicas.bind(host.store.checkpointer);
+  t.mock.method(host.store.checkpointer, 'captureReplicas', () => {
     wasComplete.push(host.isNew(LAST));
     return capture();
   });
-  const [copy] = await host.settle(Promise.all([copyInMemory(host.lone), new Checkpointer(host.store).run()]));
+  const [copy] = await host.settle(Promise.all([copyInMemory(host.lone), host.store.checkpointer.run()]));
   assert.deepEqual(wasComplete, [true]);
   assert.ok(text(copy.get(dataKey(LAST)))!.endsWith(NEW));
   host.crash();

@@ -16,7 +16,7 @@ test('beyond their number requests for the lock of a key are refused, even while
     oracle,
     maxLockWaits: 3,
   });
-  region.lead();
+  region.lifecycle.lead();
   await world.run(10);
   const key = keyOf('a');
   const startTs = 1n as Ts;

@@ -20,7 +20,7 @@ async function lead(): Promise<{ cluster: Cluster; region: TransactionRegion; an
   const concurrency = new ConcurrencyManager();
   const [kv] = cluster.regions;
   const region = new TransactionRegion({ kv: kv!, concurrency, timers: cluster.machine.timers, oracle });
-  region.lead();
+  region.lifecycle.lead();
   await cluster.world.run(10);
   return { cluster, region, answer: (ts) => answer(ts) };
 }
@@ -55,7 +55,7 @@ test('P0 holds again after a merge, until another timestamp came that was asked 
   const { cluster, region, answer } = await lead();
   answer(100n as Ts);
   await Promise.resolve();
-  region.grow();
+  region.lifecycle.grow();
   await cluster.world.run(10);
   assert.equal((await region.prewrite(request('a', 110n, { tryOnePc: true }))).kind, 'max-timestamp-not-synced');
   answer(200n as Ts);

@@ -46,17 +46,7 @@ export interface ApplyingReplica {
 
 export type ApplyHost<R> = Pick<
   PeerHost<R>,
-  | 'observers'
-  | 'gradualWrites'
-  | 'block'
-  | 'computeHash'
-  | 'markDiverged'
-  | 'neighbour'
-  | 'membersChanged'
-  | 'regionSplit'
-  | 'mergePrepared'
-  | 'regionMerged'
-  | 'removePeer'
+  'observers' | 'gradualWrites' | 'block' | 'neighbour' | 'changes' | 'registry' | 'consistency' | 'diverged'
 >;
 
 export interface ApplierParts {
@@ -244,7 +234,7 @@ export class Applier<R extends ApplyingReplica> {
         return;
       case 'mark-diverged':
         batch.effects.push(() => {
-          if (command.peerIds.includes(this.#peer.peerId)) this.#host.markDiverged(this.#peer);
+          if (command.peerIds.includes(this.#peer.peerId)) this.#host.diverged.mark(this.#peer);
           proposal?.resolve();
         });
         return;
@@ -263,7 +253,7 @@ export class Applier<R extends ApplyingReplica> {
     const isReplayed = entry.index <= this.#replayedIndex;
     batch.readPoints.push({
       operationCount: batch.operations.length,
-      read: (isExact) => this.#host.computeHash(this.#peer, region, command, isExact && !isReplayed),
+      read: (isExact) => this.#host.consistency.computeHash(this.#peer, region, command, isExact && !isReplayed),
     });
     batch.effects.push(() => proposal?.resolve());
   }
@@ -286,9 +276,9 @@ export class Applier<R extends ApplyingReplica> {
     this.#stoppedAt = entry.index;
     batch.effects.push(() => {
       this.#parts.lease.revoke();
-      this.#host.membersChanged(this.#peer, region);
+      this.#host.changes.membersChanged(this.#peer, region);
       this.#parts.proposals.settle(proposal, [region]);
-      this.#host.mergePrepared(this.#peer);
+      this.#host.changes.mergePrepared(this.#peer);
     });
   }
 
@@ -302,7 +292,7 @@ export class Applier<R extends ApplyingReplica> {
     source.applier.yieldAt(command.commit);
     this.region = region;
     batch.effects.push(() => {
-      this.#host.regionMerged(source, this.#peer, region);
+      this.#host.changes.regionMerged(source, this.#peer, region);
       this.#parts.proposals.settle(proposal, [region]);
     });
   }
@@ -316,7 +306,7 @@ export class Applier<R extends ApplyingReplica> {
     this.region = region;
     this.mergeState = undefined;
     batch.effects.push(() => {
-      this.#host.membersChanged(this.#peer, region);
+      this.#host.changes.membersChanged(this.#peer, region);
       this.#parts.proposals.settle(proposal, [region]);
     });
   }
@@ -357,7 +347,7 @@ export class Applier<R extends ApplyingReplica> {
       }
     }
     batch.effects.push(() => {
-      this.#host.regionSplit(this.#peer, parts);
+      this.#host.changes.regionSplit(this.#peer, parts);
       this.#parts.proposals.settle(proposal, parts);
     });
   }
@@ -376,9 +366,10 @@ export class Applier<R extends ApplyingReplica> {
     this.region = region;
     this.#parts.node.applyConfChange(v2);
     batch.effects.push(() => {
-      this.#host.membersChanged(this.#peer, region);
+      this.#host.changes.membersChanged(this.#peer, region);
       this.#parts.proposals.settle(proposal, [region]);
-      if (!region.peers.some(({ peerId }) => peerId === this.#peer.peerId)) this.#host.removePeer(this.#peer, region);
+      if (!region.peers.some(({ peerId }) => peerId === this.#peer.peerId))
+        this.#host.registry.remove(this.#peer, region);
     });
   }
 }

@@ -16,7 +16,7 @@ export interface ForceLeaderReplica {
   readonly peer: PeerDescriptor;
   readonly region: Region;
   readonly isLeader: boolean;
-  changePeers(changes: readonly PeerChange[]): Promise<Region>;
+  readonly admin: { changePeers(changes: readonly PeerChange[]): Promise<Region> };
 }
 
 const NOBODY: ReadonlySet<StoreId> = new Set();
@@ -65,14 +65,15 @@ export class ForceLeader {
    * stay.
    */
   async removeLost(): Promise<void> {
-    if (isJoint(this.#replica.region)) await this.#replica.changePeers([]);
+    if (isJoint(this.#replica.region)) await this.#replica.admin.changePeers([]);
     const voters = this.#lostMembers().filter(({ role }) => role === 'voter');
     const { peer } = this.#replica;
     // Where no voter is left, a learner leads, and becomes one.
     const changes: PeerChange[] = peer.role === 'learner' ? [{ kind: 'add-voter', peer }] : [];
     for (const voter of voters) changes.push({ kind: 'add-learner', peer: voter });
-    if (changes.length > 0) await this.#replica.changePeers(changes);
-    if (isJoint(this.#replica.region)) await this.#replica.changePeers([]);
-    for (const learner of this.#lostMembers()) await this.#replica.changePeers([{ kind: 'remove', peer: learner }]);
+    if (changes.length > 0) await this.#replica.admin.changePeers(changes);
+    if (isJoint(this.#replica.region)) await this.#replica.admin.changePeers([]);
+    for (const learner of this.#lostMembers())
+      await this.#replica.admin.changePeers([{ kind: 'remove', peer: learner }]);
   }
 }

@@ -7,13 +7,13 @@ import { type PeerId, reportIfBug, type StoreId } from '../../../base/index.ts';
 import type { EntryId, RawNode } from '../../../raft/index.ts';
 import { EVACUATE_AGAIN_MS, HANDOVER_MS, MAX_HEIR_SILENCE_MS } from '../limits.ts';
 import type { RegionLog } from '../log/region-log.ts';
-import type { RegionAdmin, RegionObserver } from '../region-kv.ts';
+import type { RegionObserver, RegionReplica } from '../region-kv.ts';
 import type { StoreHealth } from '../store-health.ts';
 import { LeaderLease } from './leader-lease.ts';
 import type { PeerErrors } from './peer-errors.ts';
 import type { PeerRegion } from './peer-region.ts';
 
-export interface LeadingReplica extends RegionAdmin {
+export interface LeadingReplica extends RegionReplica {
   readonly published: PeerRegion;
   readonly errors: PeerErrors;
   readonly isDiverged: boolean;

@@ -5,13 +5,13 @@ import type { PeerDescriptor, Region } from '../../../pd/index.ts';
 import type { Message, Snapshot } from '../../../raft/index.ts';
 import type { KvReader } from '../../kv/kv-engine.ts';
 import type { ComputeHashCommand } from '../admin-codec.ts';
-import type { ProposedCommand } from '../command-codec.ts';
-import type { FlowControl, ProposalLoad, Refusal } from '../flow-control.ts';
+import type { Admission } from '../admission.ts';
+import type { FlowControl } from '../flow-control.ts';
 import type { GradualWrites } from '../gradual-writes.ts';
 import type { RegionLog } from '../log/region-log.ts';
 import type { MergeState } from '../merging.ts';
 import type { ApplyState } from '../region.ts';
-import type { RegionErrorKind, RegionObserver } from '../region-kv.ts';
+import type { RegionObserver } from '../region-kv.ts';
 import type { StoreHealth } from '../store-health.ts';
 
 /** What a peer needs of the store it lives in. */
@@ -22,15 +22,31 @@ export interface PeerHost<P> {
   readonly flow: FlowControl;
   readonly health: StoreHealth;
   readonly tracer?: Tracer | undefined;
-  /** Returns the reason why the store rejects a proposal from a region with `load` in flight, or undefined. */
-  refusal(region: Region, entryBytes: number, load: ProposalLoad, command: ProposedCommand): Refusal | undefined;
+  readonly admission: Admission;
+  readonly changes: {
+    /** Publishes the members of `peer`'s region. */
+    membersChanged(peer: P, region: Region): void;
+    /** Creates the replicas of `parts`, which are in key order. `parent` keeps the last. */
+    regionSplit(parent: P, parts: readonly Region[]): void;
+    mergePrepared(source: P): void;
+    /** `source` ends, and `target` becomes `region`. */
+    regionMerged(source: P, target: P, region: Region): void;
+  };
+  readonly registry: {
+    /** Removes a replica that is no longer a member. `region` is its last known state. */
+    remove(peer: P, region: Region): void;
+  };
+  readonly consistency: {
+    /** `isExact` says whether the engine has the data of `region` exactly as of the command. */
+    computeHash(peer: P, region: Region, command: ComputeHashCommand, isExact: boolean): void;
+  };
+  readonly diverged: {
+    /** A consistency check has found that the replica differs from the majority. */
+    mark(peer: P): void;
+  };
   /** See `RegionKv.untilRoomForMany`. */
   untilRoomForMany(): Promise<void> | undefined;
-  /** Returns the size of the largest entry that the store may accept. */
-  maxEntryBytes(): number;
   readonly gradualWrites: Pick<GradualWrites, 'add' | 'finish'>;
-  /** Returns the reason why the store rejects reads, if it does. */
-  readRefusal(): { readonly kind: RegionErrorKind; readonly message: string } | undefined;
   /** Schedules the peer for the next round of the store loop. */
   wake(peer: P): void;
   /** Sends a Raft message directly, bypassing Raft's own queue. */
@@ -43,27 +59,14 @@ export interface PeerHost<P> {
   randomBelow(bound: number): number;
   /** Resolves after a while. */
   pause(ms: number): Promise<void>;
-  /** Publishes the members of `peer`'s region. */
-  membersChanged(peer: P, region: Region): void;
-  /** Creates the replicas of `parts`, which are in key order. `parent` keeps the last. */
-  regionSplit(parent: P, parts: readonly Region[]): void;
   /** Wakes a replica if it is hibernated. */
   rouse(peer: P): void;
   /** Another replica of the store. */
   neighbour(regionId: RegionId): P | undefined;
   /** Marks a peer whose committed entries wait for another replica. It is retried in every round. */
   block(peer: P): void;
-  /** `isExact` says whether the engine has the data of `region` exactly as of the command. */
-  computeHash(peer: P, region: Region, command: ComputeHashCommand, isExact: boolean): void;
-  /** A consistency check has found that the replica differs from the majority. */
-  markDiverged(peer: P): void;
-  mergePrepared(source: P): void;
-  /** `source` ends, and `target` becomes `region`. */
-  regionMerged(source: P, target: P, region: Region): void;
   /** A snapshot of the region for raft, if one is ready. */
   takeSnapshot(peer: P): Snapshot | undefined;
-  /** Removes a replica that is no longer a member. `region` is its last known state. */
-  removePeer(peer: P, region: Region): void;
   /** Returns the regions in a range of region keys, for clients that have to reroute. */
   regionsIn(range: KeyRange): readonly Region[];
 }

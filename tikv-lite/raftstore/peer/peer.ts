@@ -8,20 +8,20 @@
  */
 
 import type { Key, KeyRange, PeerId, RegionId, Ts } from '../../../base/index.ts';
-import type { PeerChange, PeerDescriptor, Region, RegionEpoch } from '../../../pd/index.ts';
+import type { PeerDescriptor, Region, RegionEpoch } from '../../../pd/index.ts';
 import { type Entry, RawNode } from '../../../raft/index.ts';
 import type { KvReader, WriteOperation } from '../../kv/kv-engine.ts';
 import type { RegionCheckpoint } from '../checkpoint.ts';
 import { ELECTION_SPREAD_TICKS, ELECTION_TICKS, HEARTBEAT_TICKS, RAFT_LIMITS } from '../limits.ts';
 import type { RegionLog } from '../log/region-log.ts';
-import { confStateOf, refuseChange } from '../membership.ts';
-import type { EntryParts, RegionAdmin, RegionReport, RegionSplit, SampledFlow } from '../region-kv.ts';
-import { refuseSplit } from '../region-split.ts';
+import { confStateOf } from '../membership.ts';
+import type { EntryParts, RegionAdmin } from '../region-kv.ts';
 import { Applier } from './applier.ts';
 import type { ApplyBatch } from './apply-batch.ts';
 import { ForceLeader } from './force-leader.ts';
 import { Leadership } from './leadership.ts';
 import { LogRetention } from './log-retention.ts';
+import { PeerAdmin } from './peer-admin.ts';
 import { PeerErrors } from './peer-errors.ts';
 import type { PeerHost, PeerInitialState } from './peer-host.ts';
 import { PeerMerge } from './peer-merge.ts';
@@ -43,6 +43,7 @@ export class Peer implements RegionAdmin {
   readonly leadership: Leadership<Peer>;
   readonly proposals: Proposals<Peer>;
   readonly applier: Applier<Peer>;
+  readonly admin: PeerAdmin = new PeerAdmin(this);
   readonly merging: PeerMerge;
   readonly installation: SnapshotInstallation;
   readonly log: LogRetention;
@@ -147,20 +148,12 @@ export class Peer implements RegionAdmin {
     return this.installation.isActive;
   }
 
-  get replacements(): number {
-    return this.installation.count;
-  }
-
   get isMerging(): boolean {
     return this.applier.mergeState !== undefined || this.proposals.stoppingFrom !== undefined;
   }
 
-  get requests(): number {
-    return this.statistics.flow.requests;
-  }
-
   read(): KvReader {
-    const refusal = this.#host.readRefusal();
+    const refusal = this.#host.admission.readRefusal();
     if (refusal !== undefined) throw this.errors.refuse(refusal.kind, refusal.message);
     if (this.sleep.noteRead()) this.#wokeUp();
     if (this.isDiverged) throw this.errors.diverged();
@@ -193,7 +186,7 @@ export class Peer implements RegionAdmin {
   }
 
   maxGradualBytes(): number {
-    return this.published.isAlone ? this.#host.maxEntryBytes() : 0;
+    return this.published.isAlone ? this.#host.admission.maxEntryBytes() : 0;
   }
 
   proposeGradually(entry: EntryParts, onApplied: () => void): Promise<void> {
@@ -214,37 +207,6 @@ export class Peer implements RegionAdmin {
   async destroyRange(range: KeyRange): Promise<void> {
     await this.proposals.destroyRange(range);
     this.statistics.flow.forgetSize();
-  }
-
-  async split(splits: readonly RegionSplit[]): Promise<readonly Region[]> {
-    const { version: epochVersion, confVer } = this.epoch;
-    const problem = refuseSplit(this.region, splits);
-    if (problem !== undefined) throw this.errors.refuse('invalid-change', problem);
-    return await this.proposals.change({ kind: 'split', epochVersion, confVer, splits });
-  }
-
-  async changePeers(changes: readonly PeerChange[]): Promise<Region> {
-    const { version: epochVersion, confVer } = this.epoch;
-    const problem = refuseChange(this.region, this.peer, changes);
-    if (problem !== undefined) throw this.errors.refuse('invalid-change', problem);
-    await this.proposals.change({ kind: 'change-peers', epochVersion, confVer, changes });
-    return this.region;
-  }
-
-  transferLeader(to: PeerId): Promise<void> {
-    return this.leadership.transfer(to);
-  }
-
-  merge(target: Region): Promise<void> {
-    return this.merging.prepare(target);
-  }
-
-  report(): RegionReport {
-    return this.statistics.report();
-  }
-
-  takeFlow(): SampledFlow | undefined {
-    return this.statistics.takeFlow();
   }
 
   // The life cycle of the peer, which concerns several parts.

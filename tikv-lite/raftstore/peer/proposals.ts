@@ -15,8 +15,9 @@ import type { Region, RegionEpoch } from '../../../pd/index.ts';
 import type { Entry, RawNode } from '../../../raft/index.ts';
 import type { WriteOperation } from '../../kv/kv-engine.ts';
 import type { AdminCommand, ChangePeersCommand, PrepareMergeCommand } from '../admin-codec.ts';
+import type { Admission } from '../admission.ts';
 import { encodeAdmin, encodeDestroyRange, encodeWrite, joinWrites, type ProposedCommand } from '../command-codec.ts';
-import { type FlowControl, type ProposalLoad, ProposalSum, type Refusal } from '../flow-control.ts';
+import { type FlowControl, ProposalSum } from '../flow-control.ts';
 import { MAX_UNCOMMITTED_BYTES } from '../limits.ts';
 import type { RegionLog } from '../log/region-log.ts';
 import { confChangeOf, hasQuorum, regionAfter } from '../membership.ts';
@@ -47,8 +48,7 @@ export interface ProposingReplica {
 /** What proposals need from the store. */
 export interface ProposalHost<R> {
   readonly flow: FlowControl;
-  /** Returns the reason why the store rejects a proposal from a region with `load` in flight, or undefined. */
-  refusal(region: Region, entryBytes: number, load: ProposalLoad, command: ProposedCommand): Refusal | undefined;
+  readonly admission: Pick<Admission, 'refusal'>;
   wake(replica: R): void;
 }
 
@@ -144,7 +144,7 @@ export class Proposals<R extends ProposingReplica> {
 
   #enqueue(data: Uint8Array, command: ProposedCommand, onApplied: (() => void) | undefined): Promise<void> {
     const replica = this.#replica;
-    const refusal = this.#host.refusal(replica.region, data.length, this.#underWay, command);
+    const refusal = this.#host.admission.refusal(replica.region, data.length, this.#underWay, command);
     if (refusal !== undefined)
       return Promise.reject(replica.errors.refuse(refusal.kind, refusal.message, refusal.details));
     if (replica.isRemoved) return Promise.reject(replica.errors.refuse('region-not-found', 'the replica was removed'));

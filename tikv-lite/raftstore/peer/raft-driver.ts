@@ -7,7 +7,7 @@
 import type { PeerId, StoreId } from '../../../base/index.ts';
 import type { EntryId, HardState, Message, RawNode, Ready } from '../../../raft/index.ts';
 import { ALIVE_MS, ELECTION_TICKS, LEASE_MS, UNFIT_ELECTION_TICKS } from '../limits.ts';
-import type { RegionAdmin, RegionObserver } from '../region-kv.ts';
+import type { RegionObserver, RegionReplica } from '../region-kv.ts';
 import { StoreError } from '../store-error.ts';
 import type { StoreHealth } from '../store-health.ts';
 import { ElectionClock } from './election-clock.ts';
@@ -18,7 +18,7 @@ import type { PeerStatistics } from './peer-statistics.ts';
 import { bringsEntries, isFromLeader, isHeartbeat } from './raft-messages.ts';
 import type { ReadIndex, ReadingReplica } from './read-index.ts';
 
-export interface DrivenReplica extends RegionAdmin {
+export interface DrivenReplica extends RegionReplica {
   readonly published: PeerRegion;
   readonly isRemoved: boolean;
   readonly isDiverged: boolean;

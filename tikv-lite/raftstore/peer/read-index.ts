@@ -14,6 +14,7 @@
 import { MAX_TS, NO_TS, reportIfBug, type Ts } from '../../../base/index.ts';
 import { type Message, newMessage, type RawNode } from '../../../raft/index.ts';
 import type { KvReader } from '../../kv/kv-engine.ts';
+import type { Admission } from '../admission.ts';
 import {
   MAX_PENDING_READ_INDEXES,
   MAX_READ_ROUNDS,
@@ -46,8 +47,7 @@ export interface ReadingReplica extends RegionReplica {
 export interface ReadingHost<R> {
   readonly reader: KvReader;
   readonly observers: readonly RegionObserver[];
-  /** Returns the reason why the store rejects reads, if it does. */
-  readRefusal(): { readonly kind: RegionErrorKind; readonly message: string } | undefined;
+  readonly admission: Pick<Admission, 'readRefusal'>;
   wake(replica: R): void;
   /** Sends a message directly, bypassing Raft's own queue. */
   send(replica: R, message: Message): void;
@@ -127,7 +127,7 @@ export class ReadIndex<R extends ReadingReplica> {
   /** Returns the error, if any, for a read that began at this region version. */
   #refusal(version: number): RegionError | undefined {
     const replica = this.#replica;
-    const refusal = this.#host.readRefusal();
+    const refusal = this.#host.admission.readRefusal();
     if (refusal !== undefined) return replica.errors.refuse(refusal.kind, refusal.message);
     if (replica.isRemoved) return replica.errors.refuse('region-not-found', 'the replica was removed');
     if (replica.isDiverged) return replica.errors.diverged();

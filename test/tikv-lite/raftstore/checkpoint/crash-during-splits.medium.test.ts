@@ -53,7 +53,7 @@ async function splitOn(store: Store, life: Life): Promise<void> {
     if (region === undefined || region.region.range.start === splitKey) continue;
     const newRegionId = ++life.lastId as RegionId;
     const newPeerIds = [++life.lastId as PeerId];
-    await region.split([{ splitKey, newRegionId, newPeerIds }]);
+    await region.admin.split([{ splitKey, newRegionId, newPeerIds }]);
     life.splits++;
   }
 }

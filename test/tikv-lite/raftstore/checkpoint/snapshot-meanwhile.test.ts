@@ -7,7 +7,7 @@ import { Cluster, FIRST_REGION } from '../cluster.ts';
 test('a replica that comes to life while a checkpoint is made is there after a power cut', async () => {
   const cluster = await Cluster.start({ seed: 71, stores: 2, voters: [1] });
   const [part] = await cluster.admin(FIRST_REGION, (leader) =>
-    leader.split([{ splitKey: regionKeyOf('m' as Key), ...cluster.splitIds(leader.region) }]),
+    leader.admin.split([{ splitKey: regionKeyOf('m' as Key), ...cluster.splitIds(leader.region) }]),
   );
   assert.ok(part !== undefined);
   const node = cluster.node(2);
@@ -18,7 +18,7 @@ test('a replica that comes to life while a checkpoint is made is there after a p
   for (const regionId of [FIRST_REGION, part.regionId]) {
     await cluster.put(regionId, regionId === FIRST_REGION ? 'dz' : 'da', '1');
     const peer = cluster.newPeerOn(2, 'learner');
-    await cluster.admin(regionId, (leader) => leader.changePeers([{ kind: 'add-learner', peer }]));
+    await cluster.admin(regionId, (leader) => leader.admin.changePeers([{ kind: 'add-learner', peer }]));
     await cluster.until('the replica is there', () => node.store.region(regionId)?.region.range.start !== undefined);
     await cluster.world.run(2000);
   }

@@ -60,13 +60,13 @@ test('a vote that shares its group with a checkpoint is remembered after a crash
   };
   for (let index = INITIAL_INDEX + 1; index <= INITIAL_INDEX + 4; index++) await append(index);
 
-  const captured = store.store.captureReplicas();
+  const captured = store.store.checkpointer.captureReplicas();
   let isWritten = false;
   const newest = { term: LEADER_TERM + 1, logTerm: LEADER_TERM, index: 100, context: TRANSFER };
   say(3, 'MsgVote', newest);
   store.store.writePart({
     items: () => {
-      const { replicas, items } = store.store.completeCheckpoint(captured);
+      const { replicas, items } = store.store.checkpointer.completeCheckpoint(captured);
       assert.ok(
         items.some(({ kind }) => kind === 'hard-state'),
         'the hard state stands in an older segment',

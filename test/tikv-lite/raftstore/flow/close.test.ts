@@ -45,7 +45,7 @@ test('whoever waits for a lease need not wait any more when the leader remains a
   }
   const waiting = leader.confirmLeadership();
   assert.ok(waiting !== undefined);
-  await cluster.world.settle(leader.changePeers([{ kind: 'remove', peer: other }]));
+  await cluster.world.settle(leader.admin.changePeers([{ kind: 'remove', peer: other }]));
   await cluster.world.settle(waiting);
   leader.read();
 });

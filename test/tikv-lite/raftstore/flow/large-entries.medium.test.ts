@@ -54,7 +54,9 @@ test('a value of 68 MiB reaches a new replica in a snapshot', async () => {
   const value = Buffer.alloc(68 << 20, 'v');
   const leader = await cluster.untilLed(FIRST_REGION);
   await cluster.world.settle(leader.propose([{ kind: 'put', key: KEY, value }]));
-  await cluster.world.settle(leader.changePeers([{ kind: 'add-learner', peer: cluster.newPeerOn(2, 'learner') }]));
+  await cluster.world.settle(
+    leader.admin.changePeers([{ kind: 'add-learner', peer: cluster.newPeerOn(2, 'learner') }]),
+  );
   await untilEverywhere(cluster, value);
   assert.ok(cluster.snapshotBytes > value.length);
 });

@@ -46,7 +46,7 @@ class Writer {
 test('a hot region on a slow disk is refused, a quiet one beside it is not, and all is well again afterwards', async () => {
   const cluster = await Cluster.start({ seed: 11, stores: 3, maxProposalBytes: LIMIT });
   const [left] = await cluster.admin(FIRST_REGION, (leader) =>
-    leader.split([{ splitKey: 'm' as Key, ...cluster.splitIds(leader.region) }]),
+    leader.admin.split([{ splitKey: 'm' as Key, ...cluster.splitIds(leader.region) }]),
   );
   assert.ok(left !== undefined);
   const hot = await cluster.untilLed(FIRST_REGION);
@@ -54,7 +54,7 @@ test('a hot region on a slow disk is refused, a quiet one beside it is not, and 
   const { storeId } = hot.peer;
   if (quiet.peer.storeId !== storeId) {
     const heir = quiet.region.peers.find((peer) => peer.storeId === storeId);
-    await cluster.world.settle(quiet.transferLeader(heir?.peerId ?? hot.peer.peerId));
+    await cluster.world.settle(quiet.leadership.transfer(heir?.peerId ?? hot.peer.peerId));
     await cluster.until('one store leads both', () => cluster.leaderOf(left.regionId)?.peer.storeId === storeId);
     quiet = await cluster.untilLed(left.regionId);
   }

@@ -64,9 +64,9 @@ test('a follower that differs serves no reads, also after a restart, until it is
     await cluster.world.run(1000);
   }
   const { peer } = follower.store.region(FIRST_REGION)!;
-  await cluster.admin(FIRST_REGION, (leader) => leader.changePeers([{ kind: 'remove', peer }]));
+  await cluster.admin(FIRST_REGION, (leader) => leader.admin.changePeers([{ kind: 'remove', peer }]));
   const learner = cluster.newPeerOn(follower.storeId, 'learner');
-  await cluster.admin(FIRST_REGION, (leader) => leader.changePeers([{ kind: 'add-learner', peer: learner }]));
+  await cluster.admin(FIRST_REGION, (leader) => leader.admin.changePeers([{ kind: 'add-learner', peer: learner }]));
   await cluster.untilAgreed(FIRST_REGION);
   await cluster.world.run(1000);
   assert.deepEqual(await check(cluster), ['consistent', [], []]);
@@ -80,7 +80,7 @@ test('a leader that differs hands over, and does not take the leadership back', 
   assert.deepEqual(await check(cluster), ['diverged', [leader.storeId], []]);
   const replica = leader.store.region(FIRST_REGION)!;
   assert.throws(() => replica.read(), { kind: 'not-leader' });
-  await cluster.admin(FIRST_REGION, (heir) => heir.transferLeader(replica.peer.peerId));
+  await cluster.admin(FIRST_REGION, (heir) => heir.leadership.transfer(replica.peer.peerId));
   await cluster.world.run(5000);
   assert.ok((await cluster.untilLed(FIRST_REGION)).read().get(keyOf('dm')));
 });
@@ -103,7 +103,7 @@ test('both parts of a split inherit the mark', async () => {
   await loseRow(cluster, follower);
   await check(cluster);
   const parts = await cluster.admin(FIRST_REGION, (leader) =>
-    leader.split([{ splitKey: regionKeyOf(keyOf('n')), ...cluster.splitIds(leader.region) }]),
+    leader.admin.split([{ splitKey: regionKeyOf(keyOf('n')), ...cluster.splitIds(leader.region) }]),
   );
   await cluster.world.run(1000);
   assert.deepEqual(new Set(reportedRegions(follower)), new Set(parts.map(({ regionId }) => regionId)));

@@ -95,7 +95,7 @@ async function verify(run: Run, label: string): Promise<void> {
 
 async function split(cluster: Cluster, ...keys: string[]): Promise<void> {
   const leader = await cluster.untilLed(FIRST_REGION);
-  leader
+  leader.admin
     .split(keys.map((key) => ({ splitKey: regionKeyOf(key as Key), ...cluster.splitIds(leader.region) })))
     .catch(() => {});
 }
@@ -122,7 +122,7 @@ test('nor while neighbours merge', async () => {
     await cluster.world.run(200);
     run.isOver = false;
     for (const letter of 'aqz') write(run, letter).catch(() => {});
-    (await cluster.untilLed(sourceId)).merge(target).catch(() => {});
+    (await cluster.untilLed(sourceId)).merging.prepare(target).catch(() => {});
     await crash(run, steps);
     await verify(run, `seed ${seed}, cut after ${steps} events`);
   }

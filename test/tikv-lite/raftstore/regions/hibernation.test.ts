@@ -16,7 +16,7 @@ async function asleep(seed: number, regions: number): Promise<Cluster> {
   if (regions > 1) {
     const keys = Array.from({ length: regions - 1 }, (_, i) => regionKeyOf(`k${String(i).padStart(4, '0')}` as Key));
     await cluster.admin(FIRST_REGION, (leader) =>
-      leader.split(keys.map((splitKey) => ({ splitKey, ...cluster.splitIds(leader.region) }))),
+      leader.admin.split(keys.map((splitKey) => ({ splitKey, ...cluster.splitIds(leader.region) }))),
     );
   }
   await cluster.until('all regions sleep', () => sleepers(cluster).every((count) => count === regions), 60_000);
@@ -126,7 +126,7 @@ test('a replica that slept through its removal asks, and goes', async () => {
   const { store } = cluster.node(away.storeId);
   cluster.loses = (message) => message.regionId === regionId && message.to.storeId === away.storeId;
   assert.throws(() => leader.read(), 'the lease has run out');
-  await cluster.admin(regionId, (one) => one.changePeers([{ kind: 'remove', peer: away }]));
+  await cluster.admin(regionId, (one) => one.admin.changePeers([{ kind: 'remove', peer: away }]));
   await cluster.world.run(2000);
   cluster.heal();
   assert.equal(store.statistics.hibernatedRegions, 3, 'it sleeps on');
@@ -141,15 +141,15 @@ test('a sleeping leader tells of followers whose store is gone', async () => {
   const lost = leader.region.peers.find(({ peerId }) => peerId !== leader.peer.peerId);
   assert.ok(admin !== undefined && lost !== undefined);
   await cluster.world.run(30_000);
-  assert.deepEqual(admin.report().downPeers, []);
+  assert.deepEqual(admin.statistics.report().downPeers, []);
   cluster.node(lost.storeId).crash();
   await cluster.world.run(9_000);
-  assert.deepEqual(admin.report().downPeers, [], 'too early to say');
+  assert.deepEqual(admin.statistics.report().downPeers, [], 'too early to say');
   await cluster.world.run(51_000);
-  const [down, ...others] = admin.report().downPeers;
+  const [down, ...others] = admin.statistics.report().downPeers;
   assert.equal(down?.peer.peerId, lost.peerId);
   assert.ok(down.downMs >= 59_000 && down.downMs <= 61_000, `${down.downMs} ms`);
   assert.deepEqual(others, []);
   await cluster.node(lost.storeId).start();
-  await cluster.until('it is well again', () => admin.report().downPeers.length === 0, 10_000);
+  await cluster.until('it is well again', () => admin.statistics.report().downPeers.length === 0, 10_000);
 });

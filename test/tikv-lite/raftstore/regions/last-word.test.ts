@@ -20,7 +20,7 @@ test('a leader that commits its own removal, which nobody else hears of, leaves 
     if (from.peerId !== gone.peerId) return type === 'MsgHeartbeat' || type === 'MsgPreVote' || type === 'MsgVote';
     return commit > committed || (type === 'MsgAppResp' && message?.reject === false);
   };
-  leader.changePeers([{ kind: 'remove', peer: gone }]).catch(() => {});
+  leader.admin.changePeers([{ kind: 'remove', peer: gone }]).catch(() => {});
   const { store } = cluster.node(gone.storeId);
   await cluster.until('the other one took over and is gone', () => store.region(FIRST_REGION) === undefined, 60_000);
   assert.equal(leader.isLeader, false);
@@ -47,7 +47,7 @@ test('a leader that removes the only other voter, which hears of it before it ap
     if (from.peerId === gone.peerId && (message?.index ?? 0) > appliedIndex) machine.disk.slowdown = 100_000;
   };
   cluster.loses = ({ from, message }) => from.peerId === own.peerId && (message?.commit ?? 0) > appliedIndex;
-  leader.changePeers([{ kind: 'remove', peer: gone }]).catch(() => {});
+  leader.admin.changePeers([{ kind: 'remove', peer: gone }]).catch(() => {});
   const { store } = cluster.node(gone.storeId);
   await cluster.until('the other one is told', () => store.region(FIRST_REGION) === undefined, 60_000);
   cluster.node(own.storeId).crash();

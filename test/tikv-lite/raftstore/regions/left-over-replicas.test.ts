@@ -23,7 +23,9 @@ interface Parts {
 async function threeRegions(options: ClusterOptions): Promise<Parts> {
   const cluster = await Cluster.start(options);
   const parts = await cluster.admin(FIRST_REGION, (leader) =>
-    leader.split(['h', 'p'].map((key) => ({ splitKey: regionKeyOf(key as Key), ...cluster.splitIds(leader.region) }))),
+    leader.admin.split(
+      ['h', 'p'].map((key) => ({ splitKey: regionKeyOf(key as Key), ...cluster.splitIds(leader.region) })),
+    ),
   );
   const [left, middle] = parts.map(({ regionId }) => regionId);
   assert.ok(left !== undefined && middle !== undefined);
@@ -48,7 +50,7 @@ async function merge(cluster: Cluster, source: RegionId, target: RegionId): Prom
   for (let attempt = 0; ; attempt++) {
     const { region } = await cluster.untilLed(target);
     try {
-      await cluster.admin(source, (leader) => leader.merge(region));
+      await cluster.admin(source, (leader) => leader.merging.prepare(region));
       break;
     } catch (error) {
       if (attempt === 10 || !(error instanceof RegionError)) throw error;
@@ -101,11 +103,11 @@ test('whoever was merged into a region that left the store goes, and makes room 
   const { region } = await cluster.untilLed(middle);
   const gone = region.peers.find(({ storeId }) => storeId === away);
   assert.ok(gone !== undefined);
-  await cluster.admin(middle, (leader) => leader.changePeers([{ kind: 'remove', peer: gone }]));
+  await cluster.admin(middle, (leader) => leader.admin.changePeers([{ kind: 'remove', peer: gone }]));
   cluster.heal();
   await cluster.until('both are gone', () => regionsOn(cluster, away).join() === String(right), 60_000);
   const newcomer = cluster.newPeerOn(away, 'learner');
-  await cluster.admin(middle, (leader) => leader.changePeers([{ kind: 'add-learner', peer: newcomer }]));
+  await cluster.admin(middle, (leader) => leader.admin.changePeers([{ kind: 'add-learner', peer: newcomer }]));
   await cluster.untilAgreed(middle);
   await untilAllEqual(cluster);
   assert.deepEqual(regionsOn(cluster, away), [middle, right]);
@@ -116,9 +118,9 @@ async function mergeUnseen({ cluster, regions: [left, middle], away }: Parts): P
   const { region } = await cluster.untilLed(middle);
   const first = region.peers.find(({ storeId }) => storeId === away);
   assert.ok(first !== undefined);
-  await cluster.admin(middle, (leader) => leader.changePeers([{ kind: 'remove', peer: first }]));
+  await cluster.admin(middle, (leader) => leader.admin.changePeers([{ kind: 'remove', peer: first }]));
   const second = cluster.newPeerOn(away);
-  await cluster.admin(middle, (leader) => leader.changePeers([{ kind: 'add-voter', peer: second }]));
+  await cluster.admin(middle, (leader) => leader.admin.changePeers([{ kind: 'add-voter', peer: second }]));
   await merge(cluster, left, middle);
   return second;
 }
@@ -128,7 +130,7 @@ test('whoever was merged into a region whose replica never came to life here goe
   const { cluster, regions, away } = parts;
   const [, middle, right] = regions;
   const second = await mergeUnseen(parts);
-  await cluster.admin(middle, (leader) => leader.changePeers([{ kind: 'remove', peer: second }]));
+  await cluster.admin(middle, (leader) => leader.admin.changePeers([{ kind: 'remove', peer: second }]));
   cluster.heal();
   await cluster.until('both are gone', () => regionsOn(cluster, away).join() === String(right), 60_000);
 });
@@ -150,13 +152,13 @@ test('a replica that was removed unheard makes room for a part of its region', a
   const { region } = await cluster.untilLed(middle);
   const gone = region.peers.find(({ storeId }) => storeId === away);
   assert.ok(gone !== undefined);
-  await cluster.admin(middle, (leader) => leader.changePeers([{ kind: 'remove', peer: gone }]));
+  await cluster.admin(middle, (leader) => leader.admin.changePeers([{ kind: 'remove', peer: gone }]));
   const [part] = await cluster.admin(middle, (leader) =>
-    leader.split([{ splitKey: regionKeyOf('k' as Key), ...cluster.splitIds(leader.region) }]),
+    leader.admin.split([{ splitKey: regionKeyOf('k' as Key), ...cluster.splitIds(leader.region) }]),
   );
   assert.ok(part !== undefined);
   const newcomer = cluster.newPeerOn(away, 'learner');
-  await cluster.admin(part.regionId, (leader) => leader.changePeers([{ kind: 'add-learner', peer: newcomer }]));
+  await cluster.admin(part.regionId, (leader) => leader.admin.changePeers([{ kind: 'add-learner', peer: newcomer }]));
   cluster.loses = ({ regionId }) => regionId === middle;
   cluster.node(away).crash();
   await cluster.node(away).start();
@@ -200,7 +202,7 @@ test('what a removed replica left when its store died before clearing it goes wi
     isClearing = true;
     return new Promise(() => {});
   };
-  await cluster.admin(FIRST_REGION, (one) => one.changePeers([{ kind: 'remove', peer: own }]));
+  await cluster.admin(FIRST_REGION, (one) => one.admin.changePeers([{ kind: 'remove', peer: own }]));
   await cluster.until('the data is to be cleared', () => isClearing);
   assert.equal(away.contents(DATA).length, 3);
   away.crash();
@@ -210,6 +212,6 @@ test('what a removed replica left when its store died before clearing it goes wi
   assert.equal(away.store.region(FIRST_REGION), undefined);
   await cluster.until('the data is gone', () => away.contents(DATA).length === 0);
   const peer = cluster.newPeerOn(away.storeId, 'learner');
-  await cluster.admin(FIRST_REGION, (one) => one.changePeers([{ kind: 'add-learner', peer }]));
+  await cluster.admin(FIRST_REGION, (one) => one.admin.changePeers([{ kind: 'add-learner', peer }]));
   await untilAllEqual(cluster);
 });

@@ -79,7 +79,7 @@ test('a learner that is all that is left becomes the voter', async () => {
   const cluster = await Cluster.start({ seed: 3, stores: 3, voters: [1, 2] });
   await cluster.put(FIRST_REGION, 'd1', 'kept');
   const learner = cluster.newPeerOn(3, 'learner');
-  await cluster.admin(FIRST_REGION, (leader) => leader.changePeers([{ kind: 'add-learner', peer: learner }]));
+  await cluster.admin(FIRST_REGION, (leader) => leader.admin.changePeers([{ kind: 'add-learner', peer: learner }]));
   await cluster.untilAgreed(FIRST_REGION);
   for (const lost of [1, 2]) cluster.node(lost).crash();
   await pastLeases(cluster);
@@ -96,15 +96,15 @@ test('a joint state in which the majority was lost is left', async () => {
   await cluster.put(FIRST_REGION, 'd1', 'kept');
   const [four, five] = [cluster.newPeerOn(4), cluster.newPeerOn(5)];
   for (const peer of [four, five]) {
-    await cluster.admin(FIRST_REGION, (leader) => leader.changePeers([{ kind: 'add-learner', peer }]));
+    await cluster.admin(FIRST_REGION, (leader) => leader.admin.changePeers([{ kind: 'add-learner', peer }]));
     await cluster.untilAgreed(FIRST_REGION);
   }
-  await cluster.admin(FIRST_REGION, (leader) => leader.transferLeader(101 as typeof four.peerId));
+  await cluster.admin(FIRST_REGION, (leader) => leader.leadership.transfer(101 as typeof four.peerId));
   await cluster.until('store 1 leads', () => cluster.leaderOf(FIRST_REGION)?.peer.peerId === 101);
   const [, two, three] = cluster.leaderOf(FIRST_REGION)?.region.peers ?? [];
   assert.ok(two !== undefined && three !== undefined);
   await cluster.admin(FIRST_REGION, (leader) =>
-    leader.changePeers([
+    leader.admin.changePeers([
       { kind: 'add-voter', peer: four },
       { kind: 'add-voter', peer: five },
       { kind: 'add-learner', peer: two },

@@ -22,7 +22,7 @@ test('a removed replica leaves a tombstone, and its data goes', async () => {
   await cluster.put(FIRST_REGION, 'da', '1');
   const leader = await cluster.untilLed(FIRST_REGION);
   const gone = memberBeside(leader);
-  const region = await cluster.admin(FIRST_REGION, (one) => one.changePeers([{ kind: 'remove', peer: gone }]));
+  const region = await cluster.admin(FIRST_REGION, (one) => one.admin.changePeers([{ kind: 'remove', peer: gone }]));
   assert.deepEqual(region.epoch, { confVer: 2, version: 1 });
   assert.equal(region.peers.length, 2);
   const node = cluster.node(gone.storeId);
@@ -43,7 +43,7 @@ test('an ex-member that was cut off is told that it is none any more', async () 
   const leader = await cluster.untilLed(FIRST_REGION);
   const away = memberBeside(leader);
   cluster.isolate(away.storeId);
-  await cluster.admin(FIRST_REGION, (one) => one.changePeers([{ kind: 'remove', peer: away }]));
+  await cluster.admin(FIRST_REGION, (one) => one.admin.changePeers([{ kind: 'remove', peer: away }]));
   await cluster.world.run(10_000);
   const node = cluster.node(away.storeId);
   assert.notEqual(node.store.region(FIRST_REGION), undefined);
@@ -60,8 +60,8 @@ test('a replica that stayed behind alone goes as well, whoever of the former mem
   const [first, second] = leader.region.peers.filter(({ peerId }) => peerId !== leader.peer.peerId);
   assert.ok(first !== undefined && second !== undefined);
   cluster.isolate(first.storeId);
-  await cluster.admin(FIRST_REGION, (one) => one.changePeers([{ kind: 'remove', peer: first }]));
-  await cluster.admin(FIRST_REGION, (one) => one.changePeers([{ kind: 'remove', peer: second }]));
+  await cluster.admin(FIRST_REGION, (one) => one.admin.changePeers([{ kind: 'remove', peer: first }]));
+  await cluster.admin(FIRST_REGION, (one) => one.admin.changePeers([{ kind: 'remove', peer: second }]));
   await cluster.until(
     'the second is gone',
     () => cluster.node(second.storeId).store.region(FIRST_REGION) === undefined,
@@ -79,30 +79,32 @@ test('voters go through demotion when several change at once', async () => {
   assert.ok(first !== undefined && second !== undefined);
   await refused(
     cluster.admin(FIRST_REGION, (one) =>
-      one.changePeers([
+      one.admin.changePeers([
         { kind: 'remove', peer: first },
         { kind: 'remove', peer: second },
       ]),
     ),
   );
   const joint = await cluster.admin(FIRST_REGION, (one) =>
-    one.changePeers([
+    one.admin.changePeers([
       { kind: 'add-learner', peer: { ...first, role: 'learner' } },
       { kind: 'add-learner', peer: { ...second, role: 'learner' } },
     ]),
   );
   assert.deepEqual(joint.peers.map(({ role }) => role).sort(), ['demoting-voter', 'demoting-voter', 'voter']);
   assert.equal(joint.epoch.confVer, 3);
-  await refused(cluster.admin(FIRST_REGION, (one) => one.changePeers([{ kind: 'remove', peer: first }])));
+  await refused(cluster.admin(FIRST_REGION, (one) => one.admin.changePeers([{ kind: 'remove', peer: first }])));
   await cluster.put(FIRST_REGION, 'da', '1');
-  const settled = await cluster.admin(FIRST_REGION, (one) => one.changePeers([]));
+  const settled = await cluster.admin(FIRST_REGION, (one) => one.admin.changePeers([]));
   assert.deepEqual(settled.peers.map(({ role }) => role).sort(), ['learner', 'learner', 'voter']);
   assert.equal(settled.epoch.confVer, 5);
   await cluster.untilAgreed(FIRST_REGION);
-  await refused(cluster.admin(FIRST_REGION, (one) => one.changePeers([])));
+  await refused(cluster.admin(FIRST_REGION, (one) => one.admin.changePeers([])));
   await cluster.put(FIRST_REGION, 'db', '2');
   await cluster.until('learners follow', () => cluster.nodes.every((node) => node.contents(DATA).length === 2));
-  const promoted = await cluster.admin(FIRST_REGION, (one) => one.changePeers([{ kind: 'add-voter', peer: first }]));
+  const promoted = await cluster.admin(FIRST_REGION, (one) =>
+    one.admin.changePeers([{ kind: 'add-voter', peer: first }]),
+  );
   assert.equal(promoted.peers.find(({ peerId }) => peerId === first.peerId)?.role, 'voter');
   await cluster.put(FIRST_REGION, 'dc', '3');
 });
@@ -111,15 +113,15 @@ test('what the rules forbid is refused', async () => {
   const cluster = await Cluster.start({ seed: 15, stores: 4, voters: [1, 2, 3] });
   const leader = await cluster.untilLed(FIRST_REGION);
   const other = memberBeside(leader);
-  const change = (...changes: Parameters<RegionAdmin['changePeers']>[0]): Promise<unknown> =>
-    cluster.admin(FIRST_REGION, (one) => one.changePeers(changes));
+  const change = (...changes: Parameters<RegionAdmin['admin']['changePeers']>[0]): Promise<unknown> =>
+    cluster.admin(FIRST_REGION, (one) => one.admin.changePeers(changes));
   await refused(change({ kind: 'remove', peer: leader.peer }));
   await refused(change({ kind: 'add-learner', peer: leader.peer }));
   await refused(change({ kind: 'add-voter', peer: cluster.newPeerOn(other.storeId) }));
   await refused(change({ kind: 'remove', peer: cluster.newPeerOn(4) }));
   await refused(change({ kind: 'add-voter', peer: other }));
   await refused(change());
-  await refused(cluster.admin(FIRST_REGION, (one) => one.transferLeader(cluster.newPeerOn(4).peerId)));
+  await refused(cluster.admin(FIRST_REGION, (one) => one.leadership.transfer(cluster.newPeerOn(4).peerId)));
   assert.deepEqual(leader.region.epoch, { confVer: 1, version: 1 });
 });
 
@@ -128,8 +130,8 @@ test('learners change one by one: no member of the region would show that raft i
   await cluster.untilLed(FIRST_REGION);
   const [fourth, fifth] = [4, 5].map((storeId) => ({ ...cluster.newPeerOn(storeId), role: 'learner' as const }));
   assert.ok(fourth !== undefined && fifth !== undefined);
-  const change = (...changes: Parameters<RegionAdmin['changePeers']>[0]): Promise<unknown> =>
-    cluster.admin(FIRST_REGION, (one) => one.changePeers(changes));
+  const change = (...changes: Parameters<RegionAdmin['admin']['changePeers']>[0]): Promise<unknown> =>
+    cluster.admin(FIRST_REGION, (one) => one.admin.changePeers(changes));
   await refused(change({ kind: 'add-learner', peer: fourth }, { kind: 'add-learner', peer: fifth }));
   await change({ kind: 'add-learner', peer: fourth });
   await refused(change({ kind: 'remove', peer: fourth }, { kind: 'add-learner', peer: fifth }));
@@ -142,7 +144,7 @@ test('leadership is handed to the peer that is asked for', async () => {
   const cluster = await Cluster.start({ seed: 16, stores: 3 });
   const leader = await cluster.untilLed(FIRST_REGION);
   const next = memberBeside(leader);
-  await cluster.admin(FIRST_REGION, (one) => one.transferLeader(next.peerId));
+  await cluster.admin(FIRST_REGION, (one) => one.leadership.transfer(next.peerId));
   await cluster.until('the other leads', () => cluster.leaderOf(FIRST_REGION)?.peer.peerId === next.peerId, 2000);
   await assert.rejects(
     cluster.world.settle(leader.propose([])),
@@ -157,7 +159,7 @@ test('a leader that hands over has no lease, and a new term when nobody took it'
   const next = memberBeside(leader);
   const { term } = leader;
   cluster.loses = ({ message }) => message?.type === 'MsgTimeoutNow';
-  await cluster.admin(FIRST_REGION, (one) => one.transferLeader(next.peerId));
+  await cluster.admin(FIRST_REGION, (one) => one.leadership.transfer(next.peerId));
   assert.throws(() => leader.read(), RegionError);
   await cluster.until('a leader serves in a new term', () => (cluster.leaderOf(FIRST_REGION)?.term ?? 0) > term, 3000);
   assert.equal(cluster.leaderOf(FIRST_REGION), leader);
@@ -167,7 +169,7 @@ test('a leader that is asked to hand over to itself goes on as before', async ()
   const cluster = await Cluster.start({ seed: 47, stores: 3 });
   const leader = await cluster.untilLed(FIRST_REGION);
   const { term } = leader;
-  await cluster.world.settle(leader.transferLeader(leader.peer.peerId));
+  await cluster.world.settle(leader.leadership.transfer(leader.peer.peerId));
   assert.ok(leader.hasLease);
   await cluster.world.run(2000);
   assert.equal(cluster.leaderOf(FIRST_REGION), leader);

@@ -21,14 +21,14 @@ function replica(cluster: Cluster, storeId: number, regionId: RegionId): Peer {
 
 async function lead(cluster: Cluster, regionId: RegionId, storeId: number): Promise<void> {
   const { peerId } = replica(cluster, storeId, regionId).peer;
-  await cluster.admin(regionId, (leader) => leader.transferLeader(peerId));
+  await cluster.admin(regionId, (leader) => leader.leadership.transfer(peerId));
   await cluster.until(`store ${storeId} leads`, () => cluster.leaderOf(regionId)?.peer.storeId === storeId);
 }
 
 /** The left part of what was one region; the right one is the target. */
 async function splitLeft(cluster: Cluster): Promise<RegionId> {
   const [part] = await cluster.admin(TARGET, (leader) =>
-    leader.split([{ splitKey: regionKeyOf('m' as Key), ...cluster.splitIds(leader.region) }]),
+    leader.admin.split([{ splitKey: regionKeyOf('m' as Key), ...cluster.splitIds(leader.region) }]),
   );
   const source = defined(part, 'the left part').regionId;
   await cluster.untilAgreed(TARGET);
@@ -63,7 +63,7 @@ test('the leaders come together when the replica beside the target lacks what mu
   const target = (await cluster.untilLed(TARGET)).region;
   for (const storeId of [2, 3]) replica(cluster, storeId, source).log.release('applied');
   const leader = replica(cluster, 1, source);
-  await cluster.world.settle(leader.merge(target));
+  await cluster.world.settle(leader.merging.prepare(target));
   const { minIndex, commit } = defined(leader.merging.state, 'stopped');
   assert.ok(minIndex + 1 < commit, 'a member lacked entries, as far as the leader knew');
   cluster.heal();
@@ -76,7 +76,7 @@ test('what must travel is kept from the proposal of the merge on', async () => {
   const leader = replica(cluster, 1, source);
   const isDeaf = cluster.loses;
   cluster.loses = (message) => isDeaf?.(message) === true || message.message?.type === 'MsgAppResp';
-  const merged = leader.merge(target);
+  const merged = leader.merging.prepare(target);
   await cluster.world.run(50);
   assert.equal(leader.merging.state, undefined);
   for (const storeId of [1, 2, 3]) replica(cluster, storeId, source).log.release('applied');
@@ -102,7 +102,7 @@ test('a leader that cannot bring the replica beside the target up leaves that to
   await cluster.until('store 1 has it', () => cluster.node(1).contents(DATA).join() === 'da=2');
   replica(cluster, 1, source).log.release('applied');
   const target = (await cluster.untilLed(TARGET)).region;
-  await cluster.world.settle(replica(cluster, 2, source).merge(target));
+  await cluster.world.settle(replica(cluster, 2, source).merging.prepare(target));
   await cluster.until('store 1 has stopped', () => replica(cluster, 1, source).merging.state !== undefined);
   replica(cluster, 2, source).leadership.transferToAny(1 as StoreId);
   await cluster.until('store 1 leads', () => replica(cluster, 1, source).isLeader);

@@ -12,7 +12,7 @@ const DATA: KeyRange = { start: 'd' as Key, end: 'e' as Key };
 async function twoRegions(options: ClusterOptions): Promise<{ cluster: Cluster; left: RegionId; right: RegionId }> {
   const cluster = await Cluster.start(options);
   const [part] = await cluster.admin(FIRST_REGION, (leader) =>
-    leader.split([{ splitKey: regionKeyOf('m' as Key), ...cluster.splitIds(leader.region) }]),
+    leader.admin.split([{ splitKey: regionKeyOf('m' as Key), ...cluster.splitIds(leader.region) }]),
   );
   assert.ok(part !== undefined);
   await cluster.untilAgreed(FIRST_REGION);
@@ -27,7 +27,7 @@ async function merge(cluster: Cluster, source: RegionId, target: RegionId): Prom
   for (let attempt = 0; ; attempt++) {
     const { region } = await cluster.untilLed(target);
     try {
-      await cluster.admin(source, (leader) => leader.merge(region));
+      await cluster.admin(source, (leader) => leader.merging.prepare(region));
       return;
     } catch (error) {
       if (attempt === 10 || !(error instanceof RegionError) || error.kind !== 'server-is-busy') throw error;
@@ -64,7 +64,7 @@ test('the right neighbour becomes part of the left one, and the pair can be spli
   await merge(cluster, right, left);
   await untilMerged(cluster, right, left);
   const [part] = await cluster.admin(left, (leader) =>
-    leader.split([{ splitKey: regionKeyOf('f' as Key), ...cluster.splitIds(leader.region) }]),
+    leader.admin.split([{ splitKey: regionKeyOf('f' as Key), ...cluster.splitIds(leader.region) }]),
   );
   assert.ok(part !== undefined);
   await cluster.untilAgreed(part.regionId);
@@ -81,8 +81,8 @@ test('a source that was stopped takes nothing, and goes on when its target has c
   const before = target.region;
   const source = await cluster.untilLed(left);
   cluster.loses = ({ regionId, message }) => regionId === right && message?.type === 'MsgApp';
-  const split = target.split([{ splitKey: regionKeyOf('t' as Key), ...cluster.splitIds(before) }]);
-  const merged = source.merge(before);
+  const split = target.admin.split([{ splitKey: regionKeyOf('t' as Key), ...cluster.splitIds(before) }]);
+  const merged = source.merging.prepare(before);
   await cluster.world.settle(merged);
   await assert.rejects(
     cluster.world.settle(source.propose([{ kind: 'put', key: 'da' as Key, value: Buffer.from('9') }])),
@@ -116,13 +116,13 @@ test('a store that was away during the merge catches up with both', async () => 
 test('what the rules forbid is refused', async () => {
   const { cluster, left, right } = await twoRegions({ seed: 46, stores: 3 });
   const [part] = await cluster.admin(right, (leader) =>
-    leader.split([{ splitKey: regionKeyOf('t' as Key), ...cluster.splitIds(leader.region) }]),
+    leader.admin.split([{ splitKey: regionKeyOf('t' as Key), ...cluster.splitIds(leader.region) }]),
   );
   assert.ok(part !== undefined);
   await cluster.untilAgreed(right);
   const refused = async (target: Region): Promise<void> => {
     await assert.rejects(
-      cluster.admin(left, (leader) => leader.merge(target)),
+      cluster.admin(left, (leader) => leader.merging.prepare(target)),
       (error) => error instanceof RegionError && error.kind === 'invalid-change',
     );
   };
@@ -131,7 +131,7 @@ test('what the rules forbid is refused', async () => {
   await refused({ ...part, epoch: { confVer: 1, version: 1 } });
   const gone = part.peers.find(({ peerId }) => peerId !== cluster.leaderOf(part.regionId)?.peer.peerId);
   assert.ok(gone !== undefined);
-  const smaller = await cluster.admin(part.regionId, (one) => one.changePeers([{ kind: 'remove', peer: gone }]));
+  const smaller = await cluster.admin(part.regionId, (one) => one.admin.changePeers([{ kind: 'remove', peer: gone }]));
   await cluster.untilAgreed(part.regionId);
   await refused(smaller);
 });
@@ -153,7 +153,7 @@ test('observers see the target with its new range before the source goes', async
 test('a replayed merge waits for the split that made its source', async () => {
   const { cluster, left, right } = await twoRegions({ seed: 48, stores: 3 });
   const [middle] = await cluster.admin(right, (leader) =>
-    leader.split([{ splitKey: regionKeyOf('t' as Key), ...cluster.splitIds(leader.region) }]),
+    leader.admin.split([{ splitKey: regionKeyOf('t' as Key), ...cluster.splitIds(leader.region) }]),
   );
   assert.ok(middle !== undefined);
   await cluster.untilAgreed(middle.regionId);
@@ -173,13 +173,13 @@ test('a replayed merge waits for the split that made its source', async () => {
 test('a merge into a region that itself becomes part of another is refused or taken back', async () => {
   const { cluster, left, right } = await twoRegions({ seed: 49, stores: 3 });
   const [middle] = await cluster.admin(right, (leader) =>
-    leader.split([{ splitKey: regionKeyOf('t' as Key), ...cluster.splitIds(leader.region) }]),
+    leader.admin.split([{ splitKey: regionKeyOf('t' as Key), ...cluster.splitIds(leader.region) }]),
   );
   assert.ok(middle !== undefined);
   await cluster.untilAgreed(middle.regionId);
   await cluster.untilAgreed(right);
   const target = (await cluster.untilLed(middle.regionId)).region;
-  const first = cluster.untilLed(left).then((leader) => leader.merge(target).catch(() => {}));
+  const first = cluster.untilLed(left).then((leader) => leader.merging.prepare(target).catch(() => {}));
   await merge(cluster, middle.regionId, right);
   await cluster.world.settle(first);
   const isServed = (): boolean =>

@@ -129,14 +129,14 @@ test('a region that is stopped for a merge is not read', async () => {
   const cluster = await Cluster.start({ seed: 7, stores: 3 });
   await cluster.put(FIRST_REGION, KEY, 'one');
   const ids = cluster.splitIds((await cluster.untilLed(FIRST_REGION)).region);
-  const [left] = await cluster.admin(FIRST_REGION, (leader) => leader.split([{ splitKey: 'm' as Key, ...ids }]));
+  const [left] = await cluster.admin(FIRST_REGION, (leader) => leader.admin.split([{ splitKey: 'm' as Key, ...ids }]));
   assert.ok(left !== undefined);
   const source = await cluster.untilLed(left.regionId);
   // Its leader has to have heard of both followers.
   await cluster.world.run(50);
   cluster.loses = ({ regionId, message }) => regionId === FIRST_REGION && message?.type === 'MsgApp';
   const target = (await cluster.untilLed(FIRST_REGION)).region;
-  await cluster.world.settle(source.merge(target));
+  await cluster.world.settle(source.merging.prepare(target));
   const follower = cluster.node((source.peer.storeId % 3) + 1).store.region(left.regionId);
   assert.ok(follower !== undefined);
   await assert.rejects(cluster.world.settle(follower.readIndex()), { kind: 'proposal-in-merging-mode' });

@@ -13,22 +13,22 @@ test('a follower that was told of as down is told of as well as soon as it is ba
   const leader = await cluster.untilLed(FIRST_REGION);
   await cluster.world.run(50);
   const absent = (leader.peer.storeId % 3) + 1;
-  leader.report();
+  leader.statistics.report();
   cluster.isolate(absent);
   for (let second = 0; second < 30; second++) {
     await cluster.world.settle(leader.propose([{ kind: 'put', key: 'dk' as Key, value: Buffer.from(`${second}`) }]));
     await cluster.world.run(1000);
   }
   assert.deepEqual(
-    leader.report().downPeers.map(({ peer }) => peer.storeId),
+    leader.statistics.report().downPeers.map(({ peer }) => peer.storeId),
     [absent],
   );
   assert.deepEqual(recovered, []);
   cluster.heal();
   assert.ok(await cluster.world.run(5000, () => recovered.length > 0));
   assert.deepEqual(recovered, [leader.peer.storeId]);
-  assert.deepEqual(leader.report().downPeers, []);
-  assert.deepEqual(leader.report().pendingPeers, []);
+  assert.deepEqual(leader.statistics.report().downPeers, []);
+  assert.deepEqual(leader.statistics.report().pendingPeers, []);
 });
 
 test('a new leader calls nobody pending for longer than it takes to hear of them', async () => {
@@ -38,8 +38,8 @@ test('a new leader calls nobody pending for longer than it takes to hear of them
   for (const node of cluster.nodes) node.crash();
   for (const node of cluster.nodes) await node.start();
   const leader = await cluster.untilLed(FIRST_REGION);
-  const told = leader.report().pendingPeers.length;
+  const told = leader.statistics.report().pendingPeers.length;
   await cluster.world.run(2000);
   assert.equal(recovered, told);
-  assert.deepEqual(leader.report().pendingPeers, []);
+  assert.deepEqual(leader.statistics.report().pendingPeers, []);
 });

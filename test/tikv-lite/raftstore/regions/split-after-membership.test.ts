@@ -10,8 +10,8 @@ test('a split that a change of members overtook is refused where it is applied',
   const splits = [{ splitKey: regionKeyOf('m' as never), ...cluster.splitIds(leader.region) }];
   const outcomes = await cluster.world.settle(
     Promise.allSettled([
-      leader.changePeers([{ kind: 'add-learner', peer: cluster.newPeerOn(3, 'learner') }]),
-      leader.split(splits),
+      leader.admin.changePeers([{ kind: 'add-learner', peer: cluster.newPeerOn(3, 'learner') }]),
+      leader.admin.split(splits),
     ]),
   );
   assert.deepEqual(

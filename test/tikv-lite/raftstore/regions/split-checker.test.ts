@@ -22,7 +22,7 @@ async function checked(seed: number, limits: Partial<SplitLimits>): Promise<Clus
   checker.start(store, {
     requestSplit: async (region, keys) => {
       const splits = keys.map((splitKey) => ({ splitKey, ...cluster.splitIds(region) }));
-      await store.region(region.regionId)?.split(splits);
+      await store.region(region.regionId)?.admin.split(splits);
     },
   });
   return cluster;
@@ -117,10 +117,10 @@ test('a region is measured again after its data was destroyed, so that PD can me
   const region = cluster.node(1).store.region(FIRST_REGION as RegionId) as RegionAdmin;
   await writeRows(cluster, 0, 100);
   await cluster.world.run(11_000);
-  assert.equal(region.report().approximateKeys, 100);
+  assert.equal(region.statistics.report().approximateKeys, 100);
   await cluster.world.settle(region.destroyRange({ start: 'drow' as Key, end: 'drox' as Key }));
   await cluster.world.run(11_000);
-  const { approximateBytes, approximateKeys } = region.report();
+  const { approximateBytes, approximateKeys } = region.statistics.report();
   assert.deepEqual({ approximateBytes, approximateKeys }, { approximateBytes: 1, approximateKeys: 0 });
 });
 
@@ -157,7 +157,7 @@ test('a closed checker is idle only when its running check has stopped reading t
   const checker = new SplitChecker({ timers: machine.timers, limits: LIMITS });
   const events: string[] = [];
   const closesDuringCheck = {
-    checkedRegions: [...store.checkedRegions],
+    regions: [...store.regions],
     get engine() {
       checker.close();
       void Promise.resolve()

@@ -10,7 +10,7 @@ const DATA: KeyRange = { start: 'd' as Key, end: 'e' as Key };
 
 async function splitAt(cluster: Cluster, regionId: RegionId, ...keys: readonly string[]): Promise<readonly Region[]> {
   return await cluster.admin(regionId, (leader) =>
-    leader.split(keys.map((key) => ({ splitKey: regionKeyOf(key as Key), ...cluster.splitIds(leader.region) }))),
+    leader.admin.split(keys.map((key) => ({ splitKey: regionKeyOf(key as Key), ...cluster.splitIds(leader.region) }))),
   );
 }
 
@@ -49,7 +49,7 @@ test('proposals made before a split are refused with the regions there are now',
   const leader = await cluster.untilLed(FIRST_REGION);
   const { version, confVer } = leader.epoch;
   const ids = cluster.splitIds(leader.region);
-  const split = leader.split([{ splitKey: regionKeyOf('m' as Key), ...ids }]);
+  const split = leader.admin.split([{ splitKey: regionKeyOf('m' as Key), ...ids }]);
   const late = leader.propose([{ kind: 'put', key: 'da' as Key, value: Buffer.from('late') }]);
   const outcome = late.then(
     () => undefined,

@@ -14,7 +14,7 @@ async function fill(cluster: Cluster, count: number, size: number): Promise<void
 
 async function addReplica(cluster: Cluster, storeId: number, regionId: RegionId = FIRST_REGION): Promise<void> {
   const peer = cluster.newPeerOn(storeId, 'learner');
-  await cluster.admin(regionId, (leader) => leader.changePeers([{ kind: 'add-learner', peer }]));
+  await cluster.admin(regionId, (leader) => leader.admin.changePeers([{ kind: 'add-learner', peer }]));
   await cluster.untilAgreed(regionId);
 }
 
@@ -43,11 +43,11 @@ test('a new replica gets the data by snapshot, and the entries after it', async 
   assert.ok(voter.peerId !== undefined && voter.storeId !== undefined);
   const { peerId, storeId } = voter;
   await cluster.admin(FIRST_REGION, (one) =>
-    one.changePeers([{ kind: 'add-voter', peer: { peerId, storeId, role: 'voter' } }]),
+    one.admin.changePeers([{ kind: 'add-voter', peer: { peerId, storeId, role: 'voter' } }]),
   );
   // A store grants no votes in its first second after starting.
   await cluster.world.run(1000);
-  await cluster.admin(FIRST_REGION, (one) => one.transferLeader(peerId));
+  await cluster.admin(FIRST_REGION, (one) => one.leadership.transfer(peerId));
   await cluster.until('the new replica leads', () => cluster.leaderOf(FIRST_REGION)?.peer.peerId === peerId);
   await cluster.put(FIRST_REGION, 'dlast', 'yes');
   await untilEqual(cluster, 1, 3);
@@ -58,7 +58,7 @@ test('a crash of the receiver anywhere ends with the same data', async () => {
     const cluster = await Cluster.start({ seed: 200 + run, stores: 2, voters: [1] });
     await fill(cluster, 40, 20_000);
     const peer = cluster.newPeerOn(2, 'learner');
-    await cluster.admin(FIRST_REGION, (leader) => leader.changePeers([{ kind: 'add-learner', peer }]));
+    await cluster.admin(FIRST_REGION, (leader) => leader.admin.changePeers([{ kind: 'add-learner', peer }]));
     await cluster.until('the snapshot is on its way', () => cluster.snapshotsSent > 0);
     let steps = 0;
     await cluster.world.run(10_000, () => ++steps > run * 18);
@@ -81,7 +81,7 @@ test('a snapshot whose sender falls silent is given up, and the next one is take
   await fill(cluster, 10, 100);
   cluster.silentSnapshots = 1;
   const peer = cluster.newPeerOn(2, 'learner');
-  await cluster.admin(FIRST_REGION, (leader) => leader.changePeers([{ kind: 'add-learner', peer }]));
+  await cluster.admin(FIRST_REGION, (leader) => leader.admin.changePeers([{ kind: 'add-learner', peer }]));
   await cluster.until('the snapshot is on its way', () => cluster.snapshotsSent > 0);
   const hasData = (): boolean => cluster.node(2).contents(DATA).length === 10;
   await cluster.until('the replica has its data', hasData, 120_000);

@@ -47,7 +47,7 @@ test('a replica that goes while its snapshot waits for a checkpoint leaves nothi
   const { cluster, leader, away, own } = await begin(31);
   const flushes = holdFlushes(away);
   await cluster.admin(FIRST_REGION, (one) =>
-    one.split([{ splitKey: regionKeyOf('m' as Key), ...cluster.splitIds(one.region) }]),
+    one.admin.split([{ splitKey: regionKeyOf('m' as Key), ...cluster.splitIds(one.region) }]),
   );
   await cluster.untilAgreed(FIRST_REGION);
   cluster.isolate(away.storeId);
@@ -55,7 +55,7 @@ test('a replica that goes while its snapshot waits for a checkpoint leaves nothi
   cluster.heal();
   await cluster.until('the snapshot waits for a checkpoint', () => flushes.waiting.length > 0);
 
-  await cluster.admin(FIRST_REGION, (one) => one.changePeers([{ kind: 'remove', peer: own.peer }]));
+  await cluster.admin(FIRST_REGION, (one) => one.admin.changePeers([{ kind: 'remove', peer: own.peer }]));
   away.store.receive([signalOf(leader.region, leader.peer, own.peer, 'tombstone')]);
   assert.equal(away.store.region(FIRST_REGION), undefined);
   flushes.release();
@@ -67,7 +67,7 @@ test('a replica that goes while its snapshot waits for a checkpoint leaves nothi
   assert.ok(away.store.statistics.logWrites - logWrites < 100, 'no checkpoint after the other');
 
   const peer = cluster.newPeerOn(away.storeId, 'learner');
-  await cluster.admin(FIRST_REGION, (one) => one.changePeers([{ kind: 'add-learner', peer }]));
+  await cluster.admin(FIRST_REGION, (one) => one.admin.changePeers([{ kind: 'add-learner', peer }]));
   await cluster.untilAgreed(FIRST_REGION);
   const isEqual = (): boolean => new Set(cluster.nodes.map((node) => node.contents(DATA).join('\n'))).size === 1;
   await cluster.until('the new replica has it all', isEqual);

@@ -1,0 +1,135 @@
+/** Creates and removes the replicas of a store, and registers them with every component that tracks replicas. */
+
+import { assert, defined, MIN_KEY } from '../../base/index.ts';
+import type { Region } from '../../pd/index.ts';
+import type { EntryId } from '../../raft/index.ts';
+import type { RegionCheckpoint } from './checkpoint.ts';
+import type { DivergedReplicas } from './consistency/diverged-replicas.ts';
+import type { RaftLog } from './log/raft-log.ts';
+import { Peer } from './peer/peer.ts';
+import type { PeerHost } from './peer/peer-host.ts';
+import type { PeerDestruction } from './peer-destruction.ts';
+import type { PeerDirectory } from './peer-directory.ts';
+import { INITIAL_INDEX, INITIAL_TERM } from './region.ts';
+import type { ReplicaClock } from './replica-clock.ts';
+import type { SnapshotReceiver } from './snapshot/receiving.ts';
+import type { SnapshotSender } from './snapshot/sending.ts';
+import type { StoreLoop } from './store-loop.ts';
+import type { RegionMessage } from './transport.ts';
+
+export interface PeerRegistryParts {
+  readonly host: PeerHost<Peer>;
+  readonly log: RaftLog;
+  readonly peers: PeerDirectory<Peer>;
+  readonly loop: StoreLoop<Peer>;
+  readonly clock: ReplicaClock<Peer>;
+  readonly destruction: PeerDestruction<Peer>;
+  readonly diverged: DivergedReplicas;
+  readonly sender: SnapshotSender<Peer>;
+  readonly receiver: SnapshotReceiver<Peer>;
+}
+
+export class PeerRegistry {
+  readonly #parts: PeerRegistryParts;
+
+  constructor(parts: PeerRegistryParts) {
+    this.#parts = parts;
+  }
+
+  /** Restores a replica or a tombstone from the checkpoint. */
+  restore({ state, region, peerId, index, term, merge, mergedInto, installedVersion = 0 }: RegionCheckpoint): void {
+    const { regionId } = region;
+    if (state === 'tombstone') {
+      this.#parts.destruction.tombstones.set(regionId, {
+        region,
+        peerId,
+        applied: { index, term },
+        mergedInto,
+        installedVersion,
+      });
+      return;
+    }
+    const own = region.peers.find((peer) => peer.peerId === peerId);
+    assert(own !== undefined, `replica ${peerId} is a member of region ${regionId}`);
+    const log = this.#parts.log.region(regionId);
+    const applied = { index, term };
+    this.#add(new Peer(this.#parts.host, { own, region, log, applied, merge, installedVersion, isNewborn: false }));
+  }
+
+  /** Creates an uninitialized replica, to which its leader will send a snapshot. */
+  createBlank({ regionId, to }: Pick<RegionMessage, 'regionId' | 'to'>): Peer {
+    const log = this.#parts.log.region(regionId);
+    const region: Region = { regionId, range: { start: MIN_KEY }, epoch: { confVer: 0, version: 0 }, peers: [] };
+    const applied = { index: 0, term: 0 };
+    const peer = new Peer(this.#parts.host, { own: to, region, log, applied, isNewborn: log.hardState.term === 0 });
+    this.#add(peer);
+    return peer;
+  }
+
+  /**
+   * Creates the replica of a region that a split produced, unless it was already removed. Its log begins at the same
+   * fixed point as on every store. A vote cast by an earlier uninitialized replica is preserved.
+   */
+  createChild(region: Region): Peer | undefined {
+    const { regionId } = region;
+    const own = defined(
+      region.peers.find(({ storeId }) => storeId === this.#parts.host.storeId),
+      'a part has a replica where its parent has one',
+    );
+    const tombstone = this.#parts.destruction.tombstones.entries.get(regionId);
+    if (tombstone !== undefined && tombstone.peerId >= own.peerId) return undefined;
+    const blank = this.#parts.peers.get(regionId);
+    if (blank !== undefined) {
+      assert(!blank.isInitialised, `region ${regionId} is split off twice`);
+      this.forget(blank);
+      blank.remove();
+    }
+    const log = this.#parts.log.region(regionId);
+    const isNewborn = log.lastIndex === 0;
+    if (isNewborn) {
+      const { term, vote } = log.hardState;
+      log.truncate(INITIAL_INDEX, INITIAL_TERM);
+      log.hardState = {
+        term: Math.max(term, INITIAL_TERM),
+        vote: term > INITIAL_TERM ? vote : 0,
+        commit: INITIAL_INDEX,
+      };
+      const { hardState } = log;
+      this.#parts.loop.writeFirst([
+        { kind: 'truncated', regionId, index: INITIAL_INDEX, term: INITIAL_TERM },
+        { kind: 'hard-state', regionId, hardState },
+      ]);
+    }
+    const applied = { index: INITIAL_INDEX, term: INITIAL_TERM };
+    const peer = new Peer(this.#parts.host, { own, region, log, applied, isNewborn: isNewborn && blank === undefined });
+    this.#add(peer);
+    return peer;
+  }
+
+  #add(peer: Peer): void {
+    this.#parts.diverged.restore(peer);
+    this.#parts.peers.add(peer);
+    this.#parts.loop.add(peer);
+    this.#parts.clock.note(peer);
+  }
+
+  remove(peer: Peer, region: Region, committed?: EntryId): void {
+    if (peer.isRemoved) return;
+    const { regionId, isInitialised } = peer;
+    this.#parts.destruction.end(peer, { region, committed, clearsData: isInitialised });
+    if (isInitialised) for (const observer of this.#parts.host.observers) observer.removed?.(regionId);
+  }
+
+  removeMerged(peer: Peer, mergedInto: Region): void {
+    this.#parts.destruction.end(peer, { region: peer.region, mergedInto, clearsData: true });
+    for (const observer of this.#parts.host.observers) observer.removed?.(peer.regionId);
+  }
+
+  forget(peer: Peer): void {
+    this.#parts.peers.remove(peer);
+    this.#parts.loop.forget(peer);
+    this.#parts.clock.forget(peer);
+    this.#parts.sender.forget(peer);
+    this.#parts.receiver.forget(peer);
+  }
+}

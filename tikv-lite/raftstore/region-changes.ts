@@ -1,0 +1,183 @@
+/**
+ * Makes applied membership changes, splits, merges and snapshots visible in the store: it updates the index of ranges,
+ * creates and ends replicas, and notifies the observers. It also drives prepared merges to their end.
+ */
+
+import { defined, type Logger, type StoreId } from '../../base/index.ts';
+import type { Region } from '../../pd/index.ts';
+import type { Message, Snapshot } from '../../raft/index.ts';
+import type { RegionCheckpoint } from './checkpoint.ts';
+import type { DivergedReplicas } from './consistency/diverged-replicas.ts';
+import type { Inbox } from './inbox.ts';
+import { MERGE_TRANSFER_TICKS } from './limits.ts';
+import type { LogItem } from './log/log-items.ts';
+import { hasPassed, sameEpoch } from './merging.ts';
+import type { Peer } from './peer/peer.ts';
+import type { PeerDestruction } from './peer-destruction.ts';
+import type { PeerDirectory } from './peer-directory.ts';
+import type { PeerRegistry } from './peer-registry.ts';
+import { applyStateWrite } from './region.ts';
+import type { RegionObserver } from './region-kv.ts';
+import type { ReplicaClock } from './replica-clock.ts';
+import type { SnapshotReceiver } from './snapshot/receiving.ts';
+import type { StaleReplicas } from './stale-replicas.ts';
+import type { StoreLoop } from './store-loop.ts';
+
+export interface RegionChangesParts {
+  readonly storeId: StoreId;
+  readonly observers: readonly RegionObserver[];
+  readonly logger: Logger | undefined;
+  readonly peers: PeerDirectory<Peer>;
+  readonly registry: PeerRegistry;
+  readonly inbox: Inbox;
+  readonly loop: StoreLoop<Peer>;
+  readonly clock: ReplicaClock<Peer>;
+  readonly destruction: PeerDestruction<Peer>;
+  readonly stale: StaleReplicas<Peer>;
+  readonly diverged: DivergedReplicas;
+  readonly receiver: SnapshotReceiver<Peer>;
+}
+
+export class RegionChanges {
+  readonly #parts: RegionChangesParts;
+
+  constructor(parts: RegionChangesParts) {
+    this.#parts = parts;
+  }
+
+  membersChanged(peer: Peer, region: Region): void {
+    this.#parts.peers.move([], () => peer.publish(region));
+    this.#rememberCommit(peer);
+    this.#parts.clock.note(peer);
+    for (const observer of this.#parts.observers) observer.changed?.(peer);
+  }
+
+  /**
+   * Persists the commit index. A replica that forgot a membership change in a crash would need the votes of removed
+   * members.
+   */
+  #rememberCommit(peer: Peer): void {
+    this.#parts.loop.remember(peer);
+  }
+
+  regionSplit(parent: Peer, parts: readonly Region[]): void {
+    const own = defined(parts.at(-1), 'a split has parts');
+    this.#parts.peers.move([parent], () => parent.publish(own));
+    const peers: Peer[] = [];
+    for (const part of parts) {
+      const peer = part === own ? parent : this.#parts.registry.createChild(part);
+      if (peer !== undefined) peers.push(peer);
+    }
+    for (const peer of peers) this.#parts.diverged.inherit(parent, peer);
+    this.#rememberCommit(parent);
+    for (const observer of this.#parts.observers) {
+      observer.split?.(parent, peers);
+      observer.changed?.(parent);
+    }
+    this.#broadcastCommit(parent);
+    for (const peer of peers) {
+      if (peer === parent) continue;
+      if (parent.isLeader) peer.raft.campaignAfterSplit();
+      this.#parts.inbox.deliverHeld(peer);
+    }
+  }
+
+  /**
+   * Broadcasts the commit index at once, because the new regions cannot elect leaders until the followers have split
+   * too.
+   */
+  #broadcastCommit(parent: Peer): void {
+    if (!parent.raft.hasUnsentCommit) return;
+    parent.raft.announceCommit();
+    this.#parts.loop.wake(parent);
+  }
+
+  mergePrepared(source: Peer): void {
+    this.#parts.clock.note(source);
+    this.driveMerge(source);
+  }
+
+  /**
+   * Advances a merge. If the target leads here, it commits the merge. If the source leads here and the target's log has
+   * passed the point where it could have merged, the source rolls back. If that cannot be determined here, leadership
+   * moves to another store, and the other members are asked whether the merge is already done.
+   */
+  driveMerge(source: Peer): void {
+    const mergeState = source.merging.state;
+    if (mergeState === undefined) return;
+    const expected = mergeState.target;
+    const target = this.#parts.peers.get(expected.regionId);
+    if (target !== undefined && sameEpoch(target.epoch, expected.epoch)) {
+      target.merging.commit(source);
+      this.#colocateLeaders(source, target);
+      return;
+    }
+    const end = this.#parts.destruction.tombstones.entries.get(expected.regionId);
+    const witness =
+      target === undefined
+        ? end && { epoch: end.region.epoch, installedVersion: end.installedVersion }
+        : { epoch: target.epoch, installedVersion: target.installation.version };
+    if (witness !== undefined && hasPassed(expected.epoch, source.epoch, witness)) source.merging.rollBack();
+    else if (this.#parts.clock.ticks % MERGE_TRANSFER_TICKS === 0) {
+      this.#parts.stale.ask(source);
+      source.leadership.transferToAny();
+    }
+  }
+
+  /**
+   * Moves the source's leader to the store of the target's leader, which builds CommitMerge from the local source
+   * replica. That replica may have released entries that others lacked, and only a leader knows whether they have them
+   * by now. If the local leader cannot supply them, another member may.
+   */
+  #colocateLeaders(source: Peer, target: Peer): void {
+    if (!source.isLeader || this.#parts.clock.ticks % MERGE_TRANSFER_TICKS !== 0) return;
+    const leaderStore = target.leader?.storeId;
+    if (leaderStore !== this.#parts.storeId || source.merging.missingEntries() === undefined)
+      source.leadership.transferToAny(leaderStore);
+  }
+
+  regionMerged(source: Peer, target: Peer, region: Region): void {
+    const { regionId } = source;
+    this.#parts.destruction.end(source, { region: source.region, mergedInto: region, clearsData: false });
+    this.#parts.peers.move([target], () => target.publish(region));
+    this.#parts.diverged.inherit(source, target);
+    for (const observer of this.#parts.observers) {
+      observer.merged?.(regionId, target);
+      observer.changed?.(target);
+      observer.removed?.(regionId);
+    }
+  }
+
+  beginInstalling(peer: Peer, snapshot: Snapshot, items: LogItem[]): void {
+    const { replica, replacing } = this.#parts.receiver.begin(peer, snapshot);
+    const replaced: RegionCheckpoint[] = [];
+    for (const [other, mergedInto] of replacing) {
+      const { region, regionId } = other;
+      replaced.push({ ...other.checkpoint, state: 'tombstone', merge: undefined, region, mergedInto });
+      this.#parts.destruction.end(other, { region, mergedInto, isReplaced: true, clearsData: true });
+      for (const observer of this.#parts.observers) observer.removed?.(regionId);
+    }
+    peer.installation.begin(replica);
+    items.push({ kind: 'applying', replica, replaced });
+  }
+
+  install(peer: Peer, held: readonly Message[]): void {
+    const { region } = peer.checkpoint;
+    const formerRange = peer.isInitialised ? peer.region.range : undefined;
+    this.#parts.peers.move([peer], () => peer.publish(region));
+    peer.installation.hold(held);
+    this.#parts.receiver.install(peer, formerRange);
+  }
+
+  installed(peer: Peer): void {
+    const applied = peer.applier.last;
+    this.#parts.loop.writeToEngine([applyStateWrite(peer.regionId, applied)]);
+    this.#parts.loop.send(peer, peer.installation.end());
+    this.#parts.logger?.info({ regionId: peer.regionId, index: applied.index }, 'a snapshot was applied');
+    for (const observer of this.#parts.observers) {
+      observer.restored?.(peer);
+      observer.changed?.(peer);
+    }
+    this.#parts.loop.wake(peer);
+  }
+}

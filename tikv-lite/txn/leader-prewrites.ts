@@ -1,0 +1,171 @@
+/**
+ * Prewrites and one-phase commits on a region's leader. A prewrite chooses its min_commit_ts and adds its locks to the
+ * lock table in one synchronous step, before it is proposed. If the proposal fails, the locks are withdrawn.
+ */
+
+import { chain, type Key, NO_TS, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import { rangeContains } from '../kv/key-tree.ts';
+import type { Changes } from '../mvcc/changes.ts';
+import { keysLookedAt, type PrewriteRequest, type PrewriteResult, prewrite } from '../mvcc/commands/prewrite.ts';
+import type { MvccReader } from '../mvcc/reader.ts';
+import type { RegionKv } from '../raftstore/region-kv.ts';
+import type { CommitReservations } from './commit-reservations.ts';
+import type { ConcurrencyManager } from './concurrency-manager.ts';
+import type { LatchTicket } from './latches.ts';
+import type { LeaderRangeLocks } from './leader-range-locks.ts';
+import { type LeaderWrites, MAX_PROPOSAL_BYTES } from './leader-writes.ts';
+import type { LockTable } from './lock-table.ts';
+import type { RangeLockTable } from './range-lock-table.ts';
+import { afterValidation, type RangeWatches } from './range-watches.ts';
+import type { RegionLifecycle } from './region-lifecycle.ts';
+import type { PrewriteReply } from './region-service.ts';
+
+/** A one-phase commit of more keys reads them ahead, yielding between slices. */
+const MANY_MUTATIONS = 256;
+
+export interface LeaderPrewritesParts {
+  readonly kv: RegionKv;
+  readonly concurrency: ConcurrencyManager;
+  readonly lifecycle: RegionLifecycle;
+  readonly locks: LockTable;
+  readonly rangeTable: RangeLockTable;
+  readonly ranges: LeaderRangeLocks;
+  readonly watches: RangeWatches;
+  readonly writes: LeaderWrites;
+  readonly reservations: CommitReservations;
+  readonly hasShortcuts: boolean;
+}
+
+export class LeaderPrewrites {
+  readonly #parts: LeaderPrewritesParts;
+  /**
+   * The commit_ts, by start_ts, of one-phase commits in flight that have no in-memory lock because their keys are new.
+   */
+  readonly unguarded = new Map<Ts, Ts>();
+  /** For each prewrite of a large transaction in flight, the function that ends its entry in the lock table. */
+  readonly #arrivals = new WeakMap<Changes, () => void>();
+
+  constructor(parts: LeaderPrewritesParts) {
+    this.#parts = parts;
+  }
+
+  run(request: PrewriteRequest): ValueOrPromise<PrewriteReply> {
+    const reserved = this.#parts.reservations.claim(request);
+    if (reserved !== undefined)
+      return this.#parts.reservations
+        .run(reserved, (reader, maxTs) =>
+          this.#prewriteAndPublish(reader, this.#withChecks(request), keysOf(request), maxTs),
+        )
+        .then((result) => this.#finishPrewrite(request, result, reserved.ticket));
+    const { reads, startTs } = request;
+    if (reads === undefined) return this.#prewrite(request, undefined);
+    return this.#parts.watches.during(startTs, reads, (areUnchanged) => this.#prewrite(request, areUnchanged));
+  }
+
+  #prewrite(request: PrewriteRequest, areUnchanged: (() => boolean) | undefined): ValueOrPromise<PrewriteReply> {
+    const promisesCommitTs = request.tryOnePc || request.secondaries !== undefined;
+    if (promisesCommitTs && !this.#parts.lifecycle.isSynced) return { kind: 'max-timestamp-not-synced' };
+    const isLong = request.tryOnePc && request.areKeysNew !== true && request.mutations.length > MANY_MUTATIONS;
+    const keys = keysOf(request);
+    const step = (reader: MvccReader): PrewriteResult => {
+      const allowed = areUnchanged ? afterValidation(request, areUnchanged(), this.#parts.concurrency.maxTs) : request;
+      return this.#prewriteAndPublish(reader, this.#withChecks(allowed), keys);
+    };
+    const keysToRead = (reader: MvccReader): readonly Key[] =>
+      keysLookedAt(reader, this.#parts.concurrency.maxTs, this.#withChecks(request));
+    return this.#parts.writes.latched(keys, (ticket) =>
+      chain(
+        isLong ? this.#parts.writes.runReadingAhead(ticket, keysToRead, step) : this.#parts.writes.run(ticket, step),
+        (result) => this.#finishPrewrite(request, result, ticket),
+      ),
+    );
+  }
+
+  /** A prewrite of a pessimistic transaction that has already committed here is a duplicate, so it gets the checks of a retry. */
+  #withChecks(request: PrewriteRequest): PrewriteRequest {
+    const isDuplicate = request.forUpdateTs !== NO_TS && this.#parts.concurrency.committed.has(request.startTs);
+    const checked = isDuplicate ? { ...request, isRetryRequest: true } : request;
+    return this.#parts.hasShortcuts ? checked : { ...checked, readsEveryKey: true };
+  }
+
+  /** Runs synchronously, so that no read can come between choosing a commit_ts and publishing the lock. */
+  #prewriteAndPublish(
+    reader: MvccReader,
+    request: PrewriteRequest,
+    keys: readonly Key[],
+    maxTs = this.#parts.concurrency.maxTs,
+  ): PrewriteResult {
+    let result = prewrite(reader, maxTs, request);
+    if (result.kind === 'one-pc' && result.changes.sizeBytes > MAX_PROPOSAL_BYTES) {
+      const asTwoPhase = { ...request, tryOnePc: false, secondaries: undefined };
+      result = prewrite(reader, this.#parts.concurrency.maxTs, asTwoPhase);
+    }
+    // A repeated request that finds its own locks or its own commit writes nothing, so no range lock is in its way.
+    const writes = result.kind !== 'failed' && result.changes.operations.length > 0;
+    const conflict = writes ? this.#parts.rangeTable.firstBlockedWrite(keys, request.startTs) : undefined;
+    if (conflict !== undefined) return { kind: 'failed', errors: [{ kind: 'range-locked', ...conflict }] };
+    if (result.kind === 'prewritten') {
+      for (const { key, lock } of result.changes.locks) if (lock !== undefined) this.#parts.locks.publish(key, lock);
+      const lock = result.changes.storedLocks?.[0]?.model ?? result.changes.locks[0]?.lock;
+      if (lock !== undefined && this.#parts.locks.stored.takes(lock))
+        this.#arrivals.set(result.changes, this.#parts.locks.arrive({ keys, lock }));
+    } else if (result.kind === 'one-pc' && result.guard !== undefined) {
+      this.#parts.locks.guard(keys, result.guard);
+    } else if (result.kind === 'one-pc') this.unguarded.set(request.startTs, result.commitTs);
+    return result;
+  }
+
+  #finishPrewrite(
+    request: PrewriteRequest,
+    result: PrewriteResult,
+    ticket: LatchTicket,
+  ): ValueOrPromise<PrewriteReply> {
+    if (result.kind === 'failed') {
+      this.#parts.writes.release(ticket);
+      return result;
+    }
+    const reply: PrewriteReply =
+      result.kind === 'one-pc'
+        ? { kind: 'one-pc', commitTs: result.commitTs }
+        : { kind: 'prewritten', minCommitTs: result.minCommitTs };
+    const isGuarded = result.kind === 'one-pc' && result.guard !== undefined;
+    const undo = (isUndetermined: boolean): void => {
+      this.unguarded.delete(request.startTs);
+      this.#arrivals.get(result.changes)?.();
+      this.#withdraw(request, result.changes, { isGuarded, isUndetermined });
+    };
+    const onApplied = (): void => {
+      this.unguarded.delete(request.startTs);
+      if (isGuarded) this.#parts.locks.unguard(keysOf(request), request.startTs);
+      if (result.kind === 'one-pc') this.committedInOnePhase(request, result.commitTs);
+      else this.#arrivals.get(result.changes)?.();
+    };
+    return chain(this.#parts.writes.write(result.changes, ticket, { onApplied, undo }), () => reply);
+  }
+
+  committedInOnePhase({ startTs, forUpdateTs }: PrewriteRequest, commitTs: Ts): void {
+    if (forUpdateTs !== NO_TS) this.#parts.concurrency.committed.add(startTs);
+    this.#parts.ranges.decided(startTs, commitTs);
+  }
+
+  /**
+   * Undoes the in-memory effects of a failed prewrite. Locks stay if the outcome is unknown, but guards never do. A
+   * lock of an earlier flush is restored unless its key has moved to another region.
+   */
+  #withdraw(
+    request: PrewriteRequest,
+    changes: Changes,
+    options: { readonly isGuarded: boolean; readonly isUndetermined: boolean },
+  ): void {
+    if (options.isGuarded) this.#parts.locks.unguard(keysOf(request), request.startTs);
+    else if (!options.isUndetermined) {
+      const range = this.#parts.kv.regionRange;
+      for (const { key, replaced } of changes.locks)
+        this.#parts.locks.withdraw(key, rangeContains(range, key) ? replaced : undefined);
+    }
+  }
+}
+
+function keysOf({ mutations }: PrewriteRequest): readonly Key[] {
+  return mutations.map(({ key }) => key);
+}

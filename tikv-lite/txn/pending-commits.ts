@@ -1,0 +1,90 @@
+/**
+ * The transactions that may still commit in a region, as its leader knows them. They bound the resolved ts for change
+ * feeds and stale reads, and a follower read waits for those that are in flight.
+ */
+
+import { type Key, NO_TS, type Ts } from '../../base/index.ts';
+import type { Lock } from '../mvcc/lock.ts';
+import type { ConcurrencyManager } from './concurrency-manager.ts';
+import type { Latches } from './latches.ts';
+import type { LockTable } from './lock-table.ts';
+import type { RegionLifecycle } from './region-lifecycle.ts';
+
+export interface PendingCommitsParts {
+  readonly concurrency: ConcurrencyManager;
+  readonly lifecycle: RegionLifecycle;
+  readonly locks: LockTable;
+  readonly latches: Latches;
+  readonly unguarded: ReadonlyMap<Ts, Ts>;
+}
+
+export class PendingCommits {
+  readonly #parts: PendingCommitsParts;
+
+  constructor(parts: PendingCommitsParts) {
+    this.#parts = parts;
+  }
+
+  /**
+   * Prepares a follower read at `readTs`. No later commit_ts will be at or below it, and the promise resolves once the
+   * writes in flight that may commit there are applied.
+   */
+  beforeReplicaRead(readTs: Ts): Promise<void> | undefined {
+    this.#parts.concurrency.maxTs.advance(readTs);
+    const { lifecycle } = this.#parts;
+    const error = lifecycle.finalError();
+    if (error !== undefined) return Promise.reject(error);
+    if (!lifecycle.hasValidLocks) return lifecycle.untilServing().then(() => this.beforeReplicaRead(readTs));
+    const key = this.#inFlightAtOrBelow(readTs);
+    return key === undefined
+      ? undefined
+      : this.#parts.latches.whenReleased(key).then(() => this.beforeReplicaRead(readTs));
+  }
+
+  #inFlightAtOrBelow(ts: Ts): Key | undefined {
+    for (const [key, lock] of this.#parts.locks.writtenEntries()) {
+      if (lock.startTs <= ts && lock.minCommitTs <= ts && !this.#parts.latches.isFree(key)) return key;
+    }
+    return undefined;
+  }
+
+  /**
+   * Returns a timestamp, at most `freshTs`, at or below which nothing more will be committed, apart from the large
+   * transactions in `except`. Returns 0 if it is unknown.
+   */
+  resolvedTs(freshTs: Ts, except?: ReadonlySet<Ts>): Ts {
+    if (!this.#parts.lifecycle.hasValidLocks) return NO_TS;
+    this.#parts.concurrency.maxTs.advance(freshTs);
+    const oldest = this.#oldest(except);
+    let resolved = oldest !== undefined && oldest.earliestTs <= freshTs ? ((oldest.earliestTs - 1n) as Ts) : freshTs;
+    for (const commitTs of this.#parts.unguarded.values()) if (commitTs <= resolved) resolved = (commitTs - 1n) as Ts;
+    return resolved;
+  }
+
+  /** The transaction that keeps `resolvedTs` down, if one does. */
+  oldestTransaction(except?: ReadonlySet<Ts>): { readonly startTs: Ts; readonly primary: Key } | undefined {
+    return this.#oldest(except)?.lock;
+  }
+
+  /** The start_ts of the transactions whose locks are stored only in the `l` family. */
+  get largeTransactions(): readonly Ts[] {
+    return Array.from(this.#parts.locks.stored.transactions(), ({ startTs }) => startTs);
+  }
+
+  /** Returns the lock that could commit first, and its earliest commit timestamp. */
+  #oldest(
+    except?: ReadonlySet<Ts>,
+  ): { readonly lock: Pick<Lock, 'startTs' | 'primary'>; readonly earliestTs: Ts } | undefined {
+    const { pushed } = this.#parts.concurrency;
+    let oldest: { readonly lock: Pick<Lock, 'startTs' | 'primary'>; readonly earliestTs: Ts } | undefined;
+    const consider = (lock: Pick<Lock, 'startTs' | 'primary'>, minCommitTs: Ts): void => {
+      const atLeast = pushed.earliest(lock.startTs);
+      const earliestTs = minCommitTs > atLeast ? minCommitTs : atLeast;
+      if (oldest === undefined || earliestTs < oldest.earliestTs) oldest = { lock, earliestTs };
+    };
+    for (const transaction of this.#parts.locks.stored.transactions())
+      if (except?.has(transaction.startTs) !== true) consider(transaction, NO_TS);
+    for (const [, lock] of this.#parts.locks.writtenEntries()) consider(lock, lock.minCommitTs);
+    return oldest;
+  }
+}
