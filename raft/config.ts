@@ -2,23 +2,18 @@
  * The configuration of a Raft node, which is validated once when the node is created. "Host" means the code that drives
  * the node.
  */
+
 import { assert } from '../base/index.ts';
+import type { RaftEvent, Trace } from './events.ts';
 import type { Storage } from './log/storage.ts';
 import { NONE } from './message.ts';
+import type { Raft } from './raft.ts';
 
 /**
  * - `safe`: a read is confirmed by a quorum of heartbeat responses.
  * - `leaseBased`: a read is served immediately under the leader lease. It needs checkQuorum and bounded clock drift.
  */
 export type ReadOnlyOption = 'safe' | 'leaseBased';
-
-/** The logger of a node. Without one, no log messages are built, which is faster. */
-export interface Logger {
-  debug(message: string): void;
-  info(message: string): void;
-  warning(message: string): void;
-  error(message: string): void;
-}
 
 export interface Config {
   readonly id: number;
@@ -63,15 +58,16 @@ export interface Config {
   readonly disableConfChangeValidation?: boolean;
   /** A leader that was removed or demoted becomes a follower at once. */
   readonly stepDownOnRemoval?: boolean;
-  readonly logger?: Logger;
+  /** Receives each event with the node, which it may read but must not change. */
+  readonly onEvent?: (event: RaftEvent, node: Raft) => void;
 }
 
-export type FullConfig = Required<Omit<Config, 'logger'>> & { readonly logger: Logger | undefined };
+export type FullConfig = Required<Omit<Config, 'onEvent'>> & { readonly trace: Trace | undefined };
 
 const DEFAULT_MAX_INFLIGHT_MSGS = 256;
 
 /** Fills in the defaults; throws AssertionError when the settings contradict each other. */
-export function completeConfig(config: Config): FullConfig {
+export function completeConfig(config: Config, trace: Trace | undefined): FullConfig {
   const maxSizePerMsg = config.maxSizePerMsg ?? Number.POSITIVE_INFINITY;
   const full: FullConfig = {
     id: config.id,
@@ -94,7 +90,7 @@ export function completeConfig(config: Config): FullConfig {
     disableProposalForwarding: config.disableProposalForwarding ?? false,
     disableConfChangeValidation: config.disableConfChangeValidation ?? false,
     stepDownOnRemoval: config.stepDownOnRemoval ?? false,
-    logger: config.logger,
+    trace,
   };
   assert(Number.isSafeInteger(full.id) && full.id !== NONE, 'a node id is a non-zero safe integer');
   assert(full.heartbeatTick > 0, 'heartbeatTick must be greater than 0');

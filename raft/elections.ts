@@ -9,7 +9,6 @@
 import type { FullConfig } from './config.ts';
 import { SCAN_PAGE_BYTES } from './limits.ts';
 import type { RaftLog } from './log/raft-log.ts';
-import { hex, voteLine, voteRequestLine } from './log-lines.ts';
 import {
   CAMPAIGN_TRANSFER,
   isTransferContext,
@@ -44,7 +43,7 @@ export interface ElectingNode {
   becomeLeader(): void;
 }
 
-type ElectionConfig = Pick<FullConfig, 'electionTick' | 'randomBelow' | 'checkQuorum' | 'preVote' | 'logger'>;
+type ElectionConfig = Pick<FullConfig, 'electionTick' | 'randomBelow' | 'checkQuorum' | 'preVote' | 'trace'>;
 
 /** A transfer campaign skips pre-vote and overrides the lease of the leader that requested it. */
 type CampaignType = 'preElection' | 'election' | 'transfer';
@@ -52,8 +51,6 @@ type CampaignType = 'preElection' | 'election' | 'transfer';
 export class Elections {
   readonly #node: ElectingNode;
   readonly #config: ElectionConfig;
-  /** This node's id, formatted for logging. */
-  readonly #me: string;
   /** The target of the running leader transfer, or NONE. The leader drops proposals during a transfer. */
   leadTransferee = NONE;
   /** Ticks since the last message of a leader (followers) or the last quorum check (leaders). */
@@ -63,7 +60,6 @@ export class Elections {
   constructor(node: ElectingNode, config: ElectionConfig) {
     this.#node = node;
     this.#config = config;
-    this.#me = hex(node.id);
   }
 
   // Time
@@ -115,7 +111,7 @@ export class Elections {
   #checkQuorum(): void {
     const { id: own, term, tracker } = this.#node;
     if (!tracker.quorumActive()) {
-      this.#config.logger?.warning(`${this.#me} stepped down to follower since quorum is not active`);
+      this.#config.trace?.({ kind: 'quorum-lost' });
       this.#node.becomeFollower(term, NONE);
     }
     for (const [id, progress] of tracker.progress) {
@@ -127,18 +123,14 @@ export class Elections {
 
   /** Starts an election now, unless this node leads or cannot be elected. */
   campaign(type: CampaignType = this.#config.preVote ? 'preElection' : 'election'): void {
-    const { logger } = this.#config;
-    const { state, term } = this.#node;
-    if (state === 'StateLeader') {
-      logger?.debug(`${this.#me} ignoring MsgHup because already leader`);
+    if (this.#node.state === 'StateLeader') {
+      this.#config.trace?.({ kind: 'campaign-skipped', reason: 'leading' });
     } else if (!this.#promotable()) {
-      logger?.warning(`${this.#me} is unpromotable and can not campaign`);
+      this.#config.trace?.({ kind: 'campaign-skipped', reason: 'not-electable' });
     } else if (this.#hasUnappliedConfChange()) {
-      logger?.warning(
-        `${this.#me} cannot campaign at term ${term} since there are still pending configuration changes to apply`,
-      );
+      this.#config.trace?.({ kind: 'campaign-skipped', reason: 'change-pending' });
     } else {
-      logger?.info(`${this.#me} is starting a new election at term ${term}`);
+      this.#config.trace?.({ kind: 'campaigning' });
       this.#requestVotes(type);
     }
   }
@@ -172,7 +164,7 @@ export class Elections {
         outbox.answerVote(isPreVote ? 'MsgPreVoteResp' : 'MsgVoteResp', id, termSought, 'granted');
         continue;
       }
-      this.#config.logger?.info(voteRequestLine(this.#me, last, request, id, term));
+      this.#config.trace?.({ kind: 'vote-requested', peer: id });
       const draft = outbox.draft(request, id, termSought);
       draft.index = last.index;
       draft.logTerm = last.term;
@@ -186,11 +178,9 @@ export class Elections {
     const { state, term, tracker } = this.#node;
     const { type, from, reject } = message;
     if (type !== (state === 'StatePreCandidate' ? 'MsgPreVoteResp' : 'MsgVoteResp')) return;
-    const { logger } = this.#config;
-    logger?.info(`${this.#me} received ${reject ? `${type} rejection` : type} from ${hex(from)} at term ${term}`);
     tracker.recordVote(from, !reject);
-    const { granted, rejected, result } = tracker.tallyVotes();
-    logger?.info(`${this.#me} has received ${granted} ${type} votes and ${rejected} vote rejections`);
+    const result = tracker.electionResult();
+    this.#config.trace?.({ kind: 'vote-counted', message });
     if (result === 'VoteLost') {
       this.#node.becomeFollower(term, NONE);
     } else if (result === 'VoteWon') {
@@ -213,7 +203,7 @@ export class Elections {
     const { checkQuorum, electionTick } = this.#config;
     const isInLease = checkQuorum && this.#node.lead !== NONE && this.#elapsed < electionTick;
     if (!isInLease || isTransferContext(request.context)) return false;
-    this.#log('ignored', request, `: lease is not expired (remaining ticks: ${electionTick - this.#elapsed})`);
+    this.#config.trace?.({ kind: 'vote-during-lease', message: request, remainingTicks: electionTick - this.#elapsed });
     return true;
   }
 
@@ -229,7 +219,7 @@ export class Elections {
       this.reject(request);
       return;
     }
-    this.#log('cast', request);
+    this.#config.trace?.({ kind: 'vote-granted', message: request });
     outbox.answerVote(isPreVote ? 'MsgPreVoteResp' : 'MsgVoteResp', request.from, request.term, 'granted');
     if (isPreVote) return;
     this.#elapsed = 0;
@@ -238,51 +228,34 @@ export class Elections {
 
   /** Rejects a vote request. */
   reject(request: Message): void {
-    this.#log('rejected', request);
+    this.#config.trace?.({ kind: 'vote-denied', message: request });
     const response = request.type === 'MsgPreVote' ? 'MsgPreVoteResp' : 'MsgVoteResp';
     this.#node.outbox.answerVote(response, request.from, this.#node.term, 'rejected');
-  }
-
-  #log(verb: 'cast' | 'rejected' | 'ignored', request: Message, reason = ''): void {
-    const { logger } = this.#config;
-    if (logger === undefined) return;
-    const { term, vote, log } = this.#node;
-    logger.info(`${voteLine({ me: this.#me, last: log.lastEntryId, vote, term }, verb, request)}${reason}`);
   }
 
   // Transfer of leadership
 
   /** Starts a leader transfer to `transferee`, which must complete within one election timeout. */
   transferRequested(transferee: number, progress: Progress): void {
-    const { logger } = this.#config;
-    const { id: own, term, log, replication } = this.#node;
-    const self = `${this.#me} [term ${term}]`;
-    if (progress.isLearner) {
-      logger?.debug(`${this.#me} is learner. Ignored transferring leadership`);
-      return;
-    }
-    if (this.leadTransferee === transferee) {
-      logger?.info(
-        `${self} transfer leadership to ${hex(transferee)} is in progress, ignores request to same node ${hex(transferee)}`,
-      );
+    const { id: own, log, replication } = this.#node;
+    if (progress.isLearner || this.leadTransferee === transferee) {
+      this.#config.trace?.({ kind: 'transfer-ignored', peer: transferee });
       return;
     }
     if (this.leadTransferee !== NONE) {
-      logger?.info(`${self} abort previous transferring leadership to ${hex(this.leadTransferee)}`);
+      this.#config.trace?.({ kind: 'transfer-aborted', peer: this.leadTransferee });
       this.leadTransferee = NONE;
     }
     if (transferee === own) {
-      logger?.debug(`${this.#me} is already leader. Ignored transferring leadership to self`);
+      this.#config.trace?.({ kind: 'transfer-ignored', peer: transferee });
       return;
     }
-    logger?.info(`${self} starts to transfer leadership to ${hex(transferee)}`);
+    this.#config.trace?.({ kind: 'transfer-started', peer: transferee });
     this.#elapsed = 0;
     this.leadTransferee = transferee;
     if (progress.match === log.lastIndex) {
-      this.#tellToCampaign(transferee);
-      logger?.info(
-        `${this.#me} sends MsgTimeoutNow to ${hex(transferee)} immediately as ${hex(transferee)} already has up-to-date log`,
-      );
+      this.#sendTimeoutNow(transferee);
+      this.#config.trace?.({ kind: 'transferee-ready', peer: transferee });
     } else {
       replication.sendAppend(transferee, true);
     }
@@ -291,11 +264,11 @@ export class Elections {
   /** Sends MsgTimeoutNow once the transferee's log has caught up. */
   continueTransfer(from: number, progress: Progress): void {
     if (from !== this.leadTransferee || progress.match !== this.#node.log.lastIndex) return;
-    this.#config.logger?.info(`${this.#me} sent MsgTimeoutNow to ${hex(from)} after received MsgAppResp`);
-    this.#tellToCampaign(from);
+    this.#config.trace?.({ kind: 'transferee-caught-up', peer: from });
+    this.#sendTimeoutNow(from);
   }
 
-  #tellToCampaign(transferee: number): void {
+  #sendTimeoutNow(transferee: number): void {
     const { outbox, term } = this.#node;
     outbox.post(outbox.draft('MsgTimeoutNow', transferee, term));
   }

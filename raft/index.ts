@@ -1,16 +1,6 @@
 /** The public API of the Raft library. */
 
 export {
-  type ChangeContext,
-  changeMembership,
-  enterJoint,
-  leaveJoint,
-  type Membership,
-  NO_MEMBERS,
-  type Refusal,
-  simpleChange,
-} from './confchange/changer.ts';
-export {
   asConfChangeV2,
   type ConfChange,
   type ConfChangeSingle,
@@ -18,11 +8,9 @@ export {
   type ConfChangeType,
   type ConfChangeV2,
   decodeConfChange,
-  describeConfChanges,
   encodeConfChange,
-  parseConfChanges,
 } from './confchange/conf-change.ts';
-export type { Config, Logger, ReadOnlyOption } from './config.ts';
+export type { Config, ReadOnlyOption } from './config.ts';
 export { MemoryStorage } from './log/memory-storage.ts';
 export type { EntryId } from './log/raft-log.ts';
 export type { LogGap, Storage } from './log/storage.ts';
@@ -51,7 +39,6 @@ export {
   type StateType,
   type StepOutcome,
 } from './message.ts';
-export { describeJoint, describeVoters } from './quorum/describe.ts';
 export {
   type AckedIndex,
   isVoter,
@@ -67,4 +54,3 @@ export {
 export { RawNode, type Status } from './raw-node.ts';
 export type { Ready } from './ready.ts';
 export { Progress, type ProgressLimits, type ProgressState } from './tracker/progress.ts';
-export { describeTrackerConfig, type TrackerConfig } from './tracker/tracker.ts';

@@ -2,7 +2,7 @@
  * The core of the Raft protocol: message handling, terms, roles, the log and membership of one node.
  *
  * See Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm" (2014), and Ongaro's dissertation for
- * pre-vote (9.6), leader transfer (3.10), membership (4) and read index (6.4). Behaviour and log messages match
+ * pre-vote (9.6), leader transfer (3.10), membership (4) and read index (6.4). The behaviour follows
  * etcd-io/raft, so its data-driven test suite applies to this code too. Elections are in elections.ts, log replication
  * in replication.ts, and linearizable reads in reads.ts.
  *
@@ -12,25 +12,20 @@
  * Invariants: there is at most one leader per term. A leader never rewrites its log. Only entries of the leader's own
  * term are committed by counting replicas. At most one unapplied conf change is in the log (pendingConfIndex).
  */
+
 import { assert } from '../base/index.ts';
-import {
-  accepted,
-  type ChangeContext,
-  changeMembership,
-  type Membership,
-  restoreMembership,
-} from './confchange/changer.ts';
 import {
   asConfChangeV2,
   type ConfChange,
   type ConfChangeV2,
-  confChangeText,
   decodeConfChange,
+  protocolOf,
 } from './confchange/conf-change.ts';
-import type { FullConfig, Logger } from './config.ts';
+import { type ChangeContext, changeMembership, type Membership, restoreMembership } from './confchange/membership.ts';
+import { type Config, completeConfig, type FullConfig } from './config.ts';
 import { Elections } from './elections.ts';
+import { type ConfChangeObstacle, type Trace } from './events.ts';
 import { RaftLog } from './log/raft-log.ts';
-import { hex, higherTermLine, lowerTermLine, rejectedAppendLine, snapshotLine, staleAppendLine } from './log-lines.ts';
 import {
   type ConfState,
   EMPTY_BYTES,
@@ -47,11 +42,10 @@ import {
   type StepOutcome,
 } from './message.ts';
 import { Outbox } from './outbox.ts';
-import { jointIds } from './quorum/quorum.ts';
 import { Reads } from './reads.ts';
 import { Replication } from './replication.ts';
 import { Progress } from './tracker/progress.ts';
-import { confStateOf, describeTrackerConfig, ProgressTracker } from './tracker/tracker.ts';
+import { confStateOf, ProgressTracker } from './tracker/tracker.ts';
 
 /**
  * RawNode and the components read the public fields. Only this class writes them, except that `Elections` sets `vote`.
@@ -73,24 +67,23 @@ export class Raft {
   readonly reads: Reads;
 
   readonly #config: FullConfig;
-  readonly #logger: Logger | undefined;
-  /** This node's id, formatted for logging. */
-  readonly #me: string;
+  readonly #trace: Trace | undefined;
   /** Payload bytes of the leader's entries that are not known to be applied. */
   #uncommittedSize = 0;
   #heartbeatElapsed = 0;
 
-  constructor(config: FullConfig) {
+  constructor(options: Config) {
+    const { onEvent } = options;
+    const config = completeConfig(options, onEvent && ((event) => onEvent(event, this)));
     this.#config = config;
-    this.#logger = config.logger;
-    this.#me = hex(config.id);
+    this.#trace = config.trace;
     this.id = config.id;
     this.outbox = new Outbox(config.id);
     this.elections = new Elections(this, config);
     this.replication = new Replication(this, config);
     this.reads = new Reads(this, config);
-    this.log = new RaftLog(config.storage, config.maxCommittedSizePerReady, config.logger);
-    this.tracker = new ProgressTracker(config);
+    this.log = new RaftLog(config.storage, config.maxCommittedSizePerReady, config.trace);
+    this.tracker = new ProgressTracker();
     const { hardState, confState } = config.storage.initialState();
     this.#switchToMembership(restoreMembership(confState, this.#changeContext()));
     if (!isEmptyHardState(hardState)) this.#loadState(hardState);
@@ -100,11 +93,7 @@ export class Raft {
       this.log.appliedTo(config.applied, 0);
     }
     this.becomeFollower(this.term, NONE);
-    const { term, index } = this.log.lastEntryId;
-    config.logger?.info(
-      `newRaft ${this.#me} [peers: [${jointIds(this.tracker.config.voters).map(hex).join(',')}], term: ${this.term}, ` +
-        `commit: ${this.log.committed}, applied: ${this.log.applied}, lastindex: ${index}, lastterm: ${term}]`,
-    );
+    this.#trace?.({ kind: 'started' });
   }
 
   /** Whether the leader has committed an entry of its term, so that its commit index is up to date. */
@@ -158,9 +147,9 @@ export class Raft {
   forgetLeader(): void {
     if (this.state !== 'StateFollower') return;
     if (this.#config.readOnlyOption === 'leaseBased') {
-      this.#logger?.error('ignoring MsgForgetLeader due to ReadOnlyLeaseBased');
+      this.#trace?.({ kind: 'leader-kept-for-lease' });
     } else if (this.lead !== NONE) {
-      this.#logger?.info(`${this.#me} forgetting leader ${hex(this.lead)} at term ${this.term}`);
+      this.#trace?.({ kind: 'leader-forgotten' });
       this.lead = NONE;
     }
   }
@@ -177,8 +166,10 @@ export class Raft {
 
   /** Applies a committed conf change. */
   applyConfChange(change: ConfChange | ConfChangeV2): ConfState {
-    const { config, progress } = this.tracker;
-    return this.#switchToMembership(accepted(changeMembership({ config, progress }, this.#changeContext(), change)));
+    const v2 = asConfChangeV2(change);
+    const outcome = changeMembership(this.tracker, this.#changeContext(), protocolOf(v2), v2.changes);
+    if (typeof outcome === 'string') assert(false, `a committed conf change is invalid: ${outcome}`);
+    return this.#switchToMembership(outcome);
   }
 
   // Terms
@@ -189,7 +180,7 @@ export class Raft {
     if (isVoteRequest && this.elections.ignores(message)) return false;
     const fromFuture = message.type === 'MsgPreVote' || (message.type === 'MsgPreVoteResp' && !message.reject);
     if (fromFuture) return true;
-    this.#logger?.info(higherTermLine(this.#me, this.term, message));
+    this.#trace?.({ kind: 'higher-term', message });
     const { type } = message;
     const isFromLeader = type === 'MsgApp' || type === 'MsgHeartbeat' || type === 'MsgSnap';
     this.becomeFollower(message.term, isFromLeader ? message.from : NONE);
@@ -210,12 +201,12 @@ export class Raft {
     } else if (type === 'MsgStorageAppendResp') {
       // The entries may have been overwritten in a later term and then written again (ABA), so they may not be durable.
       if (message.index !== 0) {
-        this.#logger?.info(staleAppendLine(this.#me, this.term, message));
+        this.#trace?.({ kind: 'lower-term', message });
       }
       // A snapshot holds committed state, regardless of the term.
       if (message.snapshot !== undefined) this.#appliedSnapshot(message.snapshot);
     } else {
-      this.#logger?.info(lowerTermLine(this.#me, this.term, message));
+      this.#trace?.({ kind: 'lower-term', message });
     }
   }
 
@@ -223,7 +214,7 @@ export class Raft {
     // The commit index may be below the compacted part of the log, because it is persisted lazily.
     assert(
       state.commit <= this.log.lastIndex,
-      `${this.#me} state.commit ${state.commit} is out of range [${this.log.committed}, ${this.log.lastIndex}]`,
+      `the stored commit index ${state.commit} is beyond the last entry, ${this.log.lastIndex}`,
     );
     this.log.commitTo(state.commit);
     this.term = state.term;
@@ -257,27 +248,27 @@ export class Raft {
     this.#reset(term);
     this.lead = lead;
     this.state = 'StateFollower';
-    this.#logger?.info(`${this.#me} became follower at term ${this.term}`);
+    this.#trace?.({ kind: 'role-changed' });
   }
 
   becomePreCandidate(): void {
-    assert(this.state !== 'StateLeader', 'invalid transition [leader -> pre-candidate]');
+    assert(this.state !== 'StateLeader', 'a leader must step down before it campaigns');
     this.tracker.resetVotes();
     this.lead = NONE;
     this.state = 'StatePreCandidate';
-    this.#logger?.info(`${this.#me} became pre-candidate at term ${this.term}`);
+    this.#trace?.({ kind: 'role-changed' });
   }
 
   becomeCandidate(): void {
-    assert(this.state !== 'StateLeader', 'invalid transition [leader -> candidate]');
+    assert(this.state !== 'StateLeader', 'a leader must step down before it campaigns');
     this.#reset(this.term + 1);
     this.vote = this.id;
     this.state = 'StateCandidate';
-    this.#logger?.info(`${this.#me} became candidate at term ${this.term}`);
+    this.#trace?.({ kind: 'role-changed' });
   }
 
   becomeLeader(): void {
-    assert(this.state !== 'StateFollower', 'invalid transition [follower -> leader]');
+    assert(this.state !== 'StateFollower', 'a follower must campaign before it leads');
     this.#reset(this.term);
     this.lead = this.id;
     this.state = 'StateLeader';
@@ -287,8 +278,8 @@ export class Raft {
     self.recentActive = true;
     // The entries from earlier terms may contain a conf change. Waiting for them is cheaper than scanning them.
     this.pendingConfIndex = this.log.lastIndex;
-    assert(this.#appendEntries([newEntry('EntryNormal', EMPTY_BYTES)]), 'empty entry was dropped');
-    this.#logger?.info(`${this.#me} became leader at term ${this.term}`);
+    assert(this.#appendEntries([newEntry('EntryNormal', EMPTY_BYTES)]), 'an empty entry always fits');
+    this.#trace?.({ kind: 'role-changed' });
   }
 
   // Candidates
@@ -296,7 +287,7 @@ export class Raft {
   #stepCandidate(message: Message): StepOutcome {
     switch (message.type) {
       case 'MsgProp':
-        this.#logger?.info(`${this.#me} no leader at term ${this.term}; dropping proposal`);
+        this.#trace?.({ kind: 'proposal-dropped', reason: 'no-leader' });
         return 'proposalDropped';
       case 'MsgReadIndex':
         return 'readDropped';
@@ -310,9 +301,7 @@ export class Raft {
         this.elections.voteAnswered(message);
         return 'ok';
       case 'MsgTimeoutNow':
-        this.#logger?.debug(
-          `${this.#me} [term ${this.term} state ${this.state}] ignored MsgTimeoutNow from ${hex(message.from)}`,
-        );
+        this.#trace?.({ kind: 'message-dropped', message });
         return 'ok';
       default:
         return 'ok';
@@ -339,21 +328,19 @@ export class Raft {
         return 'ok';
       case 'MsgTransferLeader':
         if (this.lead === NONE) {
-          this.#logger?.info(`${this.#me} no leader at term ${this.term}; dropping leader transfer msg`);
+          this.#trace?.({ kind: 'message-dropped', message });
         } else {
           this.outbox.forward(message, this.lead, this.term);
         }
         return 'ok';
       case 'MsgTimeoutNow':
-        this.#logger?.info(
-          `${this.#me} [term ${this.term}] received MsgTimeoutNow from ${hex(message.from)} and starts an election to get leadership.`,
-        );
+        this.#trace?.({ kind: 'transfer-received', peer: message.from });
         // Skip pre-vote. The leader requested the election, so this node is not returning from a partition.
         this.elections.campaign('transfer');
         return 'ok';
       case 'MsgReadIndex':
         if (this.lead === NONE) {
-          this.#logger?.info(`${this.#me} no leader at term ${this.term}; dropping index reading msg`);
+          this.#trace?.({ kind: 'message-dropped', message });
           return 'readDropped';
         }
         this.outbox.forward(message, this.lead, 0);
@@ -367,15 +354,8 @@ export class Raft {
   }
 
   #forwardProposal(message: Message): StepOutcome {
-    const { disableProposalForwarding } = this.#config;
-    if (this.lead === NONE) {
-      this.#logger?.info(`${this.#me} no leader at term ${this.term}; dropping proposal`);
-      return 'proposalDropped';
-    }
-    if (disableProposalForwarding) {
-      this.#logger?.info(
-        `${this.#me} not forwarding to leader ${hex(this.lead)} at term ${this.term}; dropping proposal`,
-      );
+    if (this.lead === NONE || this.#config.disableProposalForwarding) {
+      this.#trace?.({ kind: 'proposal-dropped', reason: this.lead === NONE ? 'no-leader' : 'not-leader' });
       return 'proposalDropped';
     }
     this.outbox.forward(message, this.lead, 0);
@@ -405,7 +385,7 @@ export class Raft {
       this.outbox.acknowledge(message.from, this.term, lastNew);
       return;
     }
-    this.#logger?.debug(rejectedAppendLine(this.#me, this.log.termOrZero(message.index), message));
+    this.#trace?.({ kind: 'append-rejected', message });
     // Entries above the hint have a higher term than the leader's entry there, so they cannot match and are skipped.
     const hint = this.log.findConflictByTerm(Math.min(message.index, this.log.lastIndex), message.logTerm);
     this.outbox.rejectAppend(message.from, this.term, message.index, hint);
@@ -415,8 +395,7 @@ export class Raft {
     const { snapshot } = message;
     if (snapshot === undefined) return;
     const restored = this.#restore(snapshot);
-    const verb = restored ? 'restored' : 'ignored';
-    this.#logger?.info(snapshotLine(this.#me, `commit: ${this.log.committed}`, verb, snapshot));
+    this.#trace?.({ kind: 'snapshot-received', index: snapshot.index, term: snapshot.term, isRestored: restored });
     this.outbox.acknowledge(message.from, this.term, restored ? this.log.lastIndex : this.log.committed);
   }
 
@@ -425,25 +404,13 @@ export class Raft {
     if (snapshot.index <= this.log.committed) return false;
     const { confState } = snapshot;
     const members = [...confState.voters, ...confState.learners, ...confState.votersOutgoing];
-    if (!members.includes(this.id)) {
-      this.#logger?.warning(
-        `${this.#me} attempted to restore snapshot but it is not in the ConfState; should never happen`,
-      );
-      return false;
-    }
-    const describe = (verb: string): void => {
-      const last = this.log.lastEntryId;
-      const state = `commit: ${this.log.committed}, lastindex: ${last.index}, lastterm: ${last.term}`;
-      this.#logger?.info(snapshotLine(this.#me, state, verb, snapshot));
-    };
+    if (!members.includes(this.id)) return false;
     if (this.log.matchesTerm(snapshot)) {
-      describe('fast-forwarded commit to');
       this.log.commitTo(snapshot.index);
       return false;
     }
     this.log.restore(snapshot);
     this.#switchToMembership(restoreMembership(confState, this.#changeContext()));
-    describe('restored');
     return true;
   }
 
@@ -473,18 +440,16 @@ export class Raft {
 
   #progressOf(id: number): Progress | undefined {
     const progress = this.tracker.get(id);
-    if (progress === undefined) this.#logger?.debug(`${this.#me} no progress available for ${hex(id)}`);
+    if (progress === undefined) this.#trace?.({ kind: 'unknown-peer', peer: id });
     return progress;
   }
 
   #handleProposal(proposed: readonly Entry[]): StepOutcome {
-    assert(proposed.length > 0, `${this.#me} stepped empty MsgProp`);
+    assert(proposed.length > 0, 'a proposal must have an entry');
     if (this.tracker.get(this.id) === undefined) return 'proposalDropped';
     const { leadTransferee } = this.elections;
     if (leadTransferee !== NONE) {
-      this.#logger?.debug(
-        `${this.#me} [term ${this.term}] transfer leadership to ${hex(leadTransferee)} is in progress; dropping proposal`,
-      );
+      this.#trace?.({ kind: 'proposal-dropped', reason: 'transferring' });
       return 'proposalDropped';
     }
     let entries = proposed;
@@ -501,21 +466,14 @@ export class Raft {
     const change = decodeConfChange(entries[position]!);
     assert(change !== undefined, 'a conf change entry carries a conf change');
     const wantsLeave = asConfChangeV2(change).changes.length === 0;
-    let problem: string | undefined;
-    if (this.pendingConfIndex > this.log.applied) {
-      problem = `possible unapplied conf change at index ${this.pendingConfIndex} (applied to ${this.log.applied})`;
-    } else if (this.tracker.isJoint && !wantsLeave) {
-      problem = 'must transition out of joint config first';
-    } else if (!this.tracker.isJoint && wantsLeave) {
-      problem = 'not in joint state; refusing empty conf change';
-    }
-    if (problem === undefined || this.#config.disableConfChangeValidation) {
+    let reason: ConfChangeObstacle | undefined;
+    if (this.pendingConfIndex > this.log.applied) reason = 'change-pending';
+    else if (this.tracker.isJoint !== wantsLeave) reason = wantsLeave ? 'not-joint' : 'joint';
+    if (reason === undefined || this.#config.disableConfChangeValidation) {
       this.pendingConfIndex = this.log.lastIndex + position + 1;
       return entries;
     }
-    this.#logger?.info(
-      `${this.#me} ignoring conf change ${confChangeText(change)} at config ${describeTrackerConfig(this.tracker.config)}: ${problem}`,
-    );
+    this.#trace?.({ kind: 'conf-change-dropped', reason, change });
     return entries.with(position, newEntry('EntryNormal', EMPTY_BYTES));
   }
 
@@ -525,9 +483,7 @@ export class Raft {
     const total = this.#uncommittedSize + size;
     // The first proposal is always accepted, regardless of its size, and so are empty entries.
     if (this.#uncommittedSize > 0 && size > 0 && total > this.#config.maxUncommittedEntriesSize) {
-      this.#logger?.warning(
-        `${this.#me} appending new entries to log would exceed uncommitted entry size limit; dropping proposal`,
-      );
+      this.#trace?.({ kind: 'proposal-dropped', reason: 'log-full' });
       return false;
     }
     this.#uncommittedSize = total;
@@ -572,14 +528,8 @@ export class Raft {
     if (!leaves) return;
     // Empty data decodes to the change that leaves the joint state, and is never dropped for its size. It is dropped
     // during a leader transfer, and the next applied entry then retries, here or on the new leader.
-    const description = describeTrackerConfig(this.tracker.config);
-    if (this.#handleProposal([newEntry('EntryConfChangeV2', EMPTY_BYTES)]) === 'ok') {
-      this.#logger?.info(`initiating automatic transition out of joint configuration ${description}`);
-    } else {
-      this.#logger?.debug(
-        `not initiating automatic transition out of joint configuration ${description}: raft proposal dropped`,
-      );
-    }
+    const outcome = this.#handleProposal([newEntry('EntryConfChangeV2', EMPTY_BYTES)]);
+    this.#trace?.({ kind: outcome === 'ok' ? 'leaving-joint' : 'leaving-joint-postponed' });
   }
 
   #changeContext(): ChangeContext {
@@ -588,7 +538,7 @@ export class Raft {
 
   #switchToMembership(membership: Membership): ConfState {
     this.tracker.switchTo(membership.config, membership.progress);
-    this.#logger?.info(`${this.#me} switched to configuration ${describeTrackerConfig(membership.config)}`);
+    this.#trace?.({ kind: 'membership-changed' });
     const confState = confStateOf(membership.config);
     if (this.state !== 'StateLeader') return confState;
     const self = membership.progress.get(this.id);
@@ -597,7 +547,7 @@ export class Raft {
       return confState;
     }
     if (this.maybeCommit()) this.replication.broadcastAppend();
-    else this.replication.welcomeMembers();
+    else this.replication.probeNewMembers();
     this.elections.recheckTransferee();
     return confState;
   }

@@ -9,7 +9,7 @@
  */
 import { assert } from '../base/index.ts';
 import { type ConfChange, type ConfChangeV2, encodeConfChange } from './confchange/conf-change.ts';
-import { type Config, completeConfig } from './config.ts';
+import type { Config } from './config.ts';
 import type { EntryId } from './log/raft-log.ts';
 import {
   blankMessage,
@@ -67,10 +67,9 @@ export class RawNode {
 
   /** Throws AssertionError if the configuration or the stored state is inconsistent. */
   constructor(config: Config) {
-    const full = completeConfig(config);
-    this.id = full.id;
-    this.#raft = new Raft(full);
-    this.#asyncStorageWrites = full.asyncStorageWrites;
+    this.id = config.id;
+    this.#raft = new Raft(config);
+    this.#asyncStorageWrites = config.asyncStorageWrites === true;
     this.#previousLead = this.#raft.lead;
     this.#previousState = this.#raft.state;
     this.#previousHardState = this.#hardState();
@@ -312,7 +311,7 @@ export class RawNode {
 
   /** Returns all pending work. The host is then responsible for it; see `Ready`. */
   ready(): Ready {
-    assert(this.#stepsOnAdvance.length === 0, 'two Readys without a call to advance');
+    assert(this.#stepsOnAdvance.length === 0, 'the previous Ready has not been advanced');
     const raft = this.#raft;
     const { log } = raft;
     raft.replication.sendDueAppends();
@@ -346,7 +345,7 @@ export class RawNode {
 
   /** Reports that the host has completed the last `Ready`. Do not call it with asyncStorageWrites. */
   advance(): void {
-    assert(!this.#asyncStorageWrites, 'advance must not be called when using asyncStorageWrites');
+    assert(!this.#asyncStorageWrites, 'with asyncStorageWrites, the storage responses take the place of advance');
     const steps = this.#stepsOnAdvance;
     this.#stepsOnAdvance = [];
     for (const message of steps) this.#raft.step(message);

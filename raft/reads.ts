@@ -6,10 +6,8 @@
 import type { FullConfig } from './config.ts';
 import { MAX_PENDING_READS } from './limits.ts';
 import type { RaftLog } from './log/raft-log.ts';
-import { hex } from './log-lines.ts';
 import { type Message, NONE, type ReadState, type StepOutcome } from './message.ts';
 import type { Outbox } from './outbox.ts';
-import { ReadOnly, requestContextOf } from './read-only.ts';
 import type { Replication } from './replication.ts';
 import type { ProgressTracker } from './tracker/tracker.ts';
 
@@ -25,31 +23,43 @@ export interface ReadingNode {
   readonly replication: Pick<Replication, 'broadcastHeartbeat' | 'announceCommit'>;
 }
 
+interface PendingRead {
+  readonly request: Message;
+  /** The commit index when the request arrived. */
+  readonly index: number;
+  readonly confirmedBy: Map<number, boolean>;
+}
+
+function keyOf(context: Uint8Array): string {
+  return Buffer.from(context.buffer, context.byteOffset, context.byteLength).toString('latin1');
+}
+
+/** Returns the context of a MsgReadIndex or MsgReadIndexResp, which is the data of its only entry. */
+function requestContextOf(message: Message): Uint8Array | undefined {
+  return message.entries.length === 1 ? message.entries[0]!.data : undefined;
+}
+
 export class Reads {
   readonly #node: ReadingNode;
-  readonly #config: Pick<FullConfig, 'readOnlyOption' | 'logger'>;
-  readonly #readOnly = new ReadOnly();
+  readonly #config: Pick<FullConfig, 'readOnlyOption' | 'trace'>;
+  /** The reads that wait for a quorum, by context and in order of arrival. The host must make contexts unique. */
+  readonly #pending = new Map<string, PendingRead>();
+  /** The context of the newest pending read. Every heartbeat carries it, so a lost confirmation is requested again. */
+  lastContext: Uint8Array | undefined;
   /** Reads that came before the leader committed in its term. */
   #early: Message[] = [];
   /** The results that the host has not fetched yet. */
   states: ReadState[] = [];
 
-  constructor(node: ReadingNode, config: Pick<FullConfig, 'readOnlyOption' | 'logger'>) {
+  constructor(node: ReadingNode, config: Pick<FullConfig, 'readOnlyOption' | 'trace'>) {
     this.#node = node;
     this.#config = config;
   }
 
-  /**
-   * The context that heartbeats carry. It is that of the newest pending read, so that a lost confirmation is requested
-   * again.
-   */
-  get lastContext(): Uint8Array | undefined {
-    return this.#readOnly.lastContext;
-  }
-
   /** Drops all pending reads when the term or the role changes. */
   clear(): void {
-    this.#readOnly.clear();
+    this.#pending.clear();
+    this.lastContext = undefined;
     this.#early = [];
   }
 
@@ -81,9 +91,12 @@ export class Reads {
   }
 
   #await(message: Message, context: Uint8Array): boolean {
-    if (this.#readOnly.full) return false;
-    this.#readOnly.add(message, context, this.#node.log.committed);
-    this.#readOnly.acknowledge(this.#node.id, context);
+    if (this.#pending.size >= MAX_PENDING_READS) return false;
+    const key = keyOf(context);
+    if (this.#pending.has(key)) return true;
+    const { id, log } = this.#node;
+    this.#pending.set(key, { request: message, index: log.committed, confirmedBy: new Map([[id, true]]) });
+    this.lastContext = context;
     return true;
   }
 
@@ -98,8 +111,15 @@ export class Reads {
   /** Handles a heartbeat response, and releases the reads that a quorum has now confirmed. */
   confirmed({ from, context }: Message): void {
     if (this.#config.readOnlyOption !== 'safe' || context === undefined || context.length === 0) return;
-    if (!this.#node.tracker.hasQuorum(this.#readOnly.acknowledge(from, context))) return;
-    for (const read of this.#readOnly.release(context)) this.#answer(read.request, read.index);
+    const confirmed = this.#pending.get(keyOf(context));
+    if (confirmed === undefined || !this.#node.tracker.hasQuorum(confirmed.confirmedBy.set(from, true))) return;
+    // The heartbeat was sent after the earlier reads had arrived, so it confirms them too.
+    for (const [key, read] of this.#pending) {
+      this.#pending.delete(key);
+      this.#answer(read.request, read.index);
+      if (read === confirmed) break;
+    }
+    if (this.#pending.size === 0) this.lastContext = undefined;
   }
 
   /** Handles the leader's MsgReadIndexResp on a follower. */
@@ -109,9 +129,7 @@ export class Reads {
       this.states.push({ index: message.index, requestContext });
       return;
     }
-    this.#config.logger?.error(
-      `${hex(this.#node.id)} invalid format of MsgReadIndexResp from ${hex(message.from)}, entries count: ${message.entries.length}`,
-    );
+    this.#config.trace?.({ kind: 'malformed', message });
   }
 
   #answer(request: Message, index: number): void {

@@ -8,7 +8,6 @@
 import { assert } from '../base/index.ts';
 import type { FullConfig } from './config.ts';
 import type { RaftLog } from './log/raft-log.ts';
-import { hex, rejectionLine, resumedLine, sentSnapshotLine } from './log-lines.ts';
 import { type Message, NO_ENTRIES, payloadsSize, type StateType } from './message.ts';
 import type { Outbox } from './outbox.ts';
 import type { Progress } from './tracker/progress.ts';
@@ -27,13 +26,11 @@ export interface ReplicatingNode {
   maybeCommit(): boolean;
 }
 
-type ReplicationConfig = Pick<FullConfig, 'maxSizePerMsg' | 'batchAppends' | 'lazyCommits' | 'logger'>;
+type ReplicationConfig = Pick<FullConfig, 'maxSizePerMsg' | 'batchAppends' | 'lazyCommits' | 'trace'>;
 
 export class Replication {
   readonly #node: ReplicatingNode;
   readonly #config: ReplicationConfig;
-  /** The leader's id, formatted for logging. */
-  readonly #me: string;
   /** With batchAppends, true if followers may need entries or a commit index. */
   #appendsAreDue = false;
   /** With lazyCommits, true if the commit index must be sent even without entries. */
@@ -42,7 +39,6 @@ export class Replication {
   constructor(node: ReplicatingNode, config: ReplicationConfig) {
     this.#node = node;
     this.#config = config;
-    this.#me = hex(node.id);
   }
 
   /** Sends newly appended entries, or schedules them with batchAppends. */
@@ -54,7 +50,7 @@ export class Replication {
   get hasAppendsToSend(): boolean {
     const { id: own, state, tracker, log } = this.#node;
     if (!this.#appendsAreDue || state !== 'StateLeader') return false;
-    if (this.#tellsCommits() && this.hasUnsentCommit) return true;
+    if (this.#sendsCommitAlone() && this.hasUnsentCommit) return true;
     for (const [id, progress] of tracker.progress) {
       if (id !== own && !progress.paused && progress.next <= log.lastIndex) return true;
     }
@@ -77,7 +73,7 @@ export class Replication {
     this.#commitIsDue = true;
   }
 
-  #tellsCommits(): boolean {
+  #sendsCommitAlone(): boolean {
     return this.#commitIsDue || !this.#config.lazyCommits;
   }
 
@@ -88,7 +84,7 @@ export class Replication {
     for (const id of tracker.ids) {
       const progress = tracker.get(id);
       if (id === own || progress === undefined) continue;
-      this.sendAppend(id, this.#tellsCommits() && progress.canBumpCommit(log.committed));
+      this.sendAppend(id, this.#sendsCommitAlone() && progress.canBumpCommit(log.committed));
       while (this.sendAppend(id, false));
     }
     this.#appendsAreDue = false;
@@ -103,7 +99,7 @@ export class Replication {
   }
 
   /** Probes new members immediately instead of at the next heartbeat. */
-  welcomeMembers(): void {
+  probeNewMembers(): void {
     const { id: own, tracker } = this.#node;
     for (const id of tracker.ids) {
       if (id !== own) this.sendAppend(id, false);
@@ -137,21 +133,15 @@ export class Replication {
 
   #sendSnapshot(id: number, progress: Progress): boolean {
     const { log, outbox, term } = this.#node;
-    const { logger } = this.#config;
-    if (!progress.recentActive) {
-      logger?.debug(`ignore sending snapshot to ${hex(id)} since it is not recently active`);
-      return false;
-    }
-    const snapshot = log.snapshot();
+    const snapshot = progress.recentActive ? log.snapshot() : 'peerInactive';
     if (typeof snapshot === 'string') {
-      logger?.debug(`${this.#me} failed to send snapshot to ${hex(id)} because snapshot is temporarily unavailable`);
+      this.#config.trace?.({ kind: 'snapshot-postponed', peer: id });
       return false;
     }
-    assert(snapshot.index > 0, 'need non-empty snapshot');
-    const state = `firstindex: ${log.firstIndex}, commit: ${log.committed}`;
-    logger?.debug(sentSnapshotLine(this.#me, state, snapshot, id, progress));
+    assert(snapshot.index > 0, 'a snapshot for a follower must cover an entry');
+    this.#config.trace?.({ kind: 'snapshot-sent', peer: id, index: snapshot.index, term: snapshot.term });
     progress.becomeSnapshot(snapshot.index);
-    logger?.debug(`${this.#me} paused sending replication messages to ${hex(id)} [${progress}]`);
+    this.#config.trace?.({ kind: 'snapshot-awaited', peer: id });
     const draft = outbox.draft('MsgSnap', id, term);
     draft.snapshot = snapshot;
     outbox.post(draft);
@@ -195,13 +185,13 @@ export class Replication {
       progress.inflights.freeUpTo(message.index);
     } else if (progress.match + 1 >= log.firstIndex) {
       // Whichever snapshot the follower restored, replication can continue from the log.
-      this.#config.logger?.debug(resumedLine(this.#me, 'recovered from needing snapshot', from, progress));
+      this.#config.trace?.({ kind: 'snapshot-acknowledged', peer: from });
       progress.becomeProbe();
       progress.becomeReplicate();
     }
-    const isNews = this.#node.maybeCommit();
+    const hasCommitted = this.#node.maybeCommit();
     if (this.#config.batchAppends) this.#appendsAreDue = true;
-    else if (isNews) this.broadcastAppend();
+    else if (hasCommitted) this.broadcastAppend();
     else if (from !== own && progress.canBumpCommit(log.committed)) this.sendAppend(from, true);
     if (from === own) return false;
     // The window has moved: fill it.
@@ -210,13 +200,12 @@ export class Replication {
   }
 
   #rejected(message: Message, progress: Progress): void {
-    const { logger } = this.#config;
-    logger?.debug(rejectionLine(this.#me, message));
+    this.#config.trace?.({ kind: 'rejection-received', message });
     const { from, index, logTerm, rejectHint } = message;
     // The follower has no entry of a term above logTerm up to the hint; skip our own entries that it cannot have.
     const hint = logTerm > 0 ? this.#node.log.findConflictByTerm(rejectHint, logTerm).index : rejectHint;
     if (!progress.maybeDecreaseTo(index, hint)) return;
-    logger?.debug(`${this.#me} decreased progress of ${hex(from)} to [${progress}]`);
+    this.#config.trace?.({ kind: 'probing-earlier', peer: from });
     if (progress.state === 'StateReplicate') progress.becomeProbe();
     this.sendAppend(from, true);
   }
@@ -232,9 +221,7 @@ export class Replication {
   /** Switches from streaming to probing after a message to `id` could not be delivered. */
   unreachable(id: number, progress: Progress): void {
     if (progress.state === 'StateReplicate') progress.becomeProbe();
-    this.#config.logger?.debug(
-      `${this.#me} failed to send message to ${hex(id)} because it is unreachable [${progress}]`,
-    );
+    this.#config.trace?.({ kind: 'unreachable', peer: id });
   }
 
   /** Handles the outcome of a snapshot sent to `id`. A failed one may be retried after the next heartbeat. */
@@ -242,8 +229,7 @@ export class Replication {
     if (progress.state !== 'StateSnapshot') return;
     if (outcome === 'failed') progress.pendingSnapshot = 0;
     progress.becomeProbe();
-    const why = outcome === 'finished' ? 'snapshot succeeded' : 'snapshot failed';
-    this.#config.logger?.debug(resumedLine(this.#me, why, id, progress));
+    this.#config.trace?.({ kind: `snapshot-${outcome}`, peer: id });
     progress.msgAppFlowPaused = true;
   }
 }

@@ -10,6 +10,7 @@
 import { type Clock, type Logger, pause, type Random, type TimerHandle, type Timers } from '../../base/index.ts';
 import {
   type ConfChange,
+  type Config,
   type ConfState,
   decodeConfChange,
   EMPTY_CONF_STATE,
@@ -137,7 +138,7 @@ export class Replica {
       preVote: true,
       disableProposalForwarding: true,
       stepDownOnRemoval: true,
-      ...(options.logger?.isLevelEnabled('debug') === true && { logger: raftLog(options.logger) }),
+      ...(options.logger?.isLevelEnabled('debug') === true && { onEvent: raftLog(options.logger) }),
     });
     this.#lease = new Lease(
       this.#node,
@@ -567,10 +568,14 @@ function isFromLeader({ type }: Message): boolean {
   return type === 'MsgHeartbeat' || type === 'MsgApp' || type === 'MsgSnap';
 }
 
-/** Adapts the logger for Raft, whose messages are logged at debug level except for errors. */
-function raftLog(logger: Logger): NonNullable<ConstructorParameters<typeof RawNode>[0]['logger']> {
-  const debug = (message: string): void => logger.debug(message);
-  return { debug, info: debug, warning: debug, error: (message) => logger.error(message) };
+/** Logs Raft's events without the entries and snapshots in them. */
+function raftLog(logger: Logger): NonNullable<Config['onEvent']> {
+  return (event, { state, term, lead }) => {
+    const message =
+      'message' in event ? `${event.message.type} of term ${event.message.term} from ${event.message.from}` : undefined;
+    const level = event.kind === 'malformed' ? 'error' : 'debug';
+    logger[level]({ event: { ...event, message }, state, term, lead }, `raft: ${event.kind}`);
+  };
 }
 
 export function notLeading(): PdError {

@@ -35,12 +35,6 @@ export interface ConfChangeV2 {
 
 const TYPES: readonly ConfChangeType[] = ['AddNode', 'RemoveNode', 'AddLearnerNode', 'UpdateNode'];
 const TRANSITIONS: readonly ConfChangeTransition[] = ['Auto', 'JointImplicit', 'JointExplicit'];
-const LETTERS: Readonly<Record<ConfChangeType, string>> = {
-  AddNode: 'v',
-  RemoveNode: 'r',
-  AddLearnerNode: 'l',
-  UpdateNode: 'u',
-};
 
 export function asConfChangeV2(change: ConfChange | ConfChangeV2): ConfChangeV2 {
   if (change.kind === 'ConfChangeV2') return change;
@@ -48,38 +42,13 @@ export function asConfChangeV2(change: ConfChange | ConfChangeV2): ConfChangeV2 
   return { kind: 'ConfChangeV2', transition: 'Auto', changes: [{ type, nodeId }], context };
 }
 
-export function leavesJoint(change: ConfChangeV2): boolean {
-  return change.transition === 'Auto' && change.changes.length === 0;
-}
+export type ChangeProtocol = 'simple' | 'jointAutoLeave' | 'jointExplicit' | 'leaveJoint';
 
-/** Returns whether the change needs joint consensus and, if so, whether the joint state is left automatically. */
-export function entersJoint(change: ConfChangeV2): 'simple' | 'jointAutoLeave' | 'jointExplicit' {
+/** Returns whether the change is made directly, enters joint consensus or leaves it. */
+export function protocolOf(change: ConfChangeV2): ChangeProtocol {
+  if (change.transition === 'Auto' && change.changes.length === 0) return 'leaveJoint';
   if (change.transition === 'JointExplicit') return 'jointExplicit';
   return change.transition === 'JointImplicit' || change.changes.length > 1 ? 'jointAutoLeave' : 'simple';
-}
-
-/** Formats changes like `v1 l2 r3 u4`: add voter 1, add learner 2, remove 3, update 4. */
-export function describeConfChanges(changes: readonly ConfChangeSingle[]): string {
-  return changes.map(({ type, nodeId }) => `${LETTERS[type]}${nodeId}`).join(' ');
-}
-
-/** Returns the protobuf text form of a change, for logging. */
-export function confChangeText(change: ConfChange | ConfChangeV2): string {
-  const single = ({ type, nodeId }: ConfChangeSingle): string => `type:ConfChange${type} node_id:${nodeId}`;
-  if (change.kind === 'ConfChange') return single(change);
-  const changes = change.changes.map((one) => ` changes:{${single(one)}}`).join('');
-  return `transition:ConfChangeTransition${change.transition}${changes}`;
-}
-
-/** The inverse of `describeConfChanges`. Returns the offending word if the text is malformed. */
-export function parseConfChanges(text: string): readonly ConfChangeSingle[] | { readonly unknown: string } {
-  const changes: ConfChangeSingle[] = [];
-  for (const word of text.split(/\s+/).filter((part) => part !== '')) {
-    const type = TYPES.find((candidate) => LETTERS[candidate] === word[0]);
-    if (type === undefined || !/^\d+$/.test(word.slice(1))) return { unknown: word };
-    changes.push({ type, nodeId: Number(word.slice(1)) });
-  }
-  return changes;
 }
 
 function putNumber(out: ByteWriter, field: number, value: number): void {

@@ -31,7 +31,7 @@ export class MemoryStorage implements Storage {
   entries(lo: number, hi: number, maxSize: number): readonly Entry[] | LogGap {
     const offset = this.#offset();
     if (lo <= offset) return 'compacted';
-    assert(hi <= this.lastIndex() + 1, `entries' hi(${hi}) is out of bound lastindex(${this.lastIndex()})`);
+    assert(hi <= this.lastIndex() + 1, `entry ${hi - 1} was requested, but the log ends at ${this.lastIndex()}`);
     if (this.#entries.length === 1) return 'unavailable';
     return limitSize(this.#entries.slice(lo - offset, hi - offset), maxSize);
   }
@@ -73,7 +73,7 @@ export class MemoryStorage implements Storage {
   createSnapshot(index: number, data: Uint8Array, confState: ConfState = this.#snapshot.confState): boolean {
     if (index <= this.#snapshot.index) return false;
     const term = this.term(index);
-    assert(typeof term === 'number', `snapshot ${index} is out of bound lastindex(${this.lastIndex()})`);
+    assert(typeof term === 'number', `a snapshot needs entry ${index}, which is not in the log`);
     this.#snapshot = { index, term, confState, data };
     return true;
   }
@@ -82,7 +82,7 @@ export class MemoryStorage implements Storage {
   compact(index: number): boolean {
     const offset = this.#offset();
     if (index <= offset) return false;
-    assert(index <= this.lastIndex(), `compact ${index} is out of bound lastindex(${this.lastIndex()})`);
+    assert(index <= this.lastIndex(), `the log ends at ${this.lastIndex()} and cannot be compacted to ${index}`);
     const last = this.#entries[index - offset]!;
     this.#entries = [standIn(last.index, last.term), ...this.#entries.slice(index - offset + 1)];
     return true;
@@ -95,10 +95,7 @@ export class MemoryStorage implements Storage {
       entries[0] !== undefined && entries[0].index < first ? entries.slice(first - entries[0].index) : entries;
     const start = fresh[0];
     if (start === undefined) return;
-    assert(
-      start.index <= this.lastIndex() + 1,
-      `missing log entry [last: ${this.lastIndex()}, append at: ${start.index}]`,
-    );
+    assert(start.index <= this.lastIndex() + 1, `entry ${start.index} would leave a gap after ${this.lastIndex()}`);
     this.#entries.length = start.index - this.#offset();
     for (const entry of fresh) this.#entries.push(entry);
   }

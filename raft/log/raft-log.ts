@@ -6,10 +6,9 @@
  * are delivered once and in order. At most `maxApplyingSize` bytes, plus one entry, are delivered but not yet applied.
  */
 import { assert } from '../../base/index.ts';
-import type { Logger } from '../config.ts';
+import type { Trace } from '../events.ts';
 import { type Entry, entriesSize, limitSize, NO_ENTRIES, type Snapshot } from '../message.ts';
 import type { LogGap, Storage } from './storage.ts';
-import { Unstable } from './unstable.ts';
 
 /** The index and term of an entry, which identify it uniquely. */
 export interface EntryId {
@@ -19,20 +18,28 @@ export interface EntryId {
 
 export class RaftLog {
   readonly #storage: Storage;
-  readonly #unstable: Unstable;
-  readonly #logger: Logger | undefined;
+  readonly #trace: Trace | undefined;
   readonly #maxApplyingSize: number;
+  /** The entries that are not known to be durable. They hide any entries of the storage from `#tailStart` on. */
+  #tail: Entry[] = [];
+  #tailStart: number;
+  /** The first index that the host has not been asked to write. It is in the tail, or directly after it. */
+  #nextToWrite: number;
+  /** A received snapshot that is not durable yet. It hides the whole storage. */
+  #snapshot: Snapshot | undefined;
+  #isWritingSnapshot = false;
   #committed: number;
   #applying: number;
   #applied: number;
   #applyingSize = 0;
   #applyingPaused = false;
 
-  constructor(storage: Storage, maxApplyingSize: number, logger: Logger | undefined) {
+  constructor(storage: Storage, maxApplyingSize: number, trace: Trace | undefined) {
     const compacted = storage.firstIndex() - 1;
     this.#storage = storage;
-    this.#unstable = new Unstable(storage.lastIndex() + 1, logger);
-    this.#logger = logger;
+    this.#tailStart = storage.lastIndex() + 1;
+    this.#nextToWrite = this.#tailStart;
+    this.#trace = trace;
     this.#maxApplyingSize = maxApplyingSize;
     this.#committed = compacted;
     this.#applying = compacted;
@@ -48,12 +55,13 @@ export class RaftLog {
   }
 
   get firstIndex(): number {
-    const snapshot = this.#unstable.snapshot;
+    const snapshot = this.#snapshot;
     return snapshot === undefined ? this.#storage.firstIndex() : snapshot.index + 1;
   }
 
   get lastIndex(): number {
-    return this.#unstable.lastIndex() ?? this.#storage.lastIndex();
+    if (this.#tail.length > 0) return this.#tailEnd - 1;
+    return this.#snapshot?.index ?? this.#storage.lastIndex();
   }
 
   get lastEntryId(): EntryId {
@@ -64,8 +72,8 @@ export class RaftLog {
   }
 
   term(index: number): number | LogGap {
-    const unstable = this.#unstable.term(index);
-    if (unstable !== undefined) return unstable;
+    const unstable = index < this.#tailStart ? this.#snapshot : this.#tail[index - this.#tailStart];
+    if (unstable?.index === index) return unstable.term;
     if (index + 1 < this.firstIndex) return 'compacted';
     return index > this.lastIndex ? 'unavailable' : this.#storage.term(index);
   }
@@ -94,21 +102,21 @@ export class RaftLog {
 
   /** Returns the entries lo ≤ index < hi that fit in `maxSize`, but at least one. */
   slice(lo: number, hi: number, maxSize: number): readonly Entry[] | LogGap {
-    assert(lo <= hi, () => `invalid slice ${lo} > ${hi}`);
+    assert(lo <= hi, () => `the range of entries [${lo}, ${hi}) is reversed`);
     if (lo < this.firstIndex) return 'compacted';
-    assert(hi <= this.lastIndex + 1, () => `slice[${lo},${hi}) out of bound [${this.firstIndex},${this.lastIndex}]`);
+    assert(hi <= this.lastIndex + 1, () => `entry ${hi - 1} was requested, but the log ends at ${this.lastIndex}`);
     if (lo === hi) return NO_ENTRIES;
-    const offset = this.#unstable.offset;
-    if (lo >= offset) return limitSize(this.#unstable.slice(lo, hi), maxSize);
+    const offset = this.#tailStart;
+    if (lo >= offset) return limitSize(this.#copyOfTail(lo, hi), maxSize);
     const cut = Math.min(hi, offset);
     const stored = this.#storage.entries(lo, cut, maxSize);
     if (typeof stored === 'string' || hi <= offset || stored.length < cut - lo) {
-      assert(stored !== 'unavailable', () => `entries[${lo}:${cut}) is unavailable from storage`);
+      assert(stored !== 'unavailable', () => `the storage lacks the durable entries [${lo}, ${cut})`);
       return stored;
     }
     const room = maxSize - entriesSize(stored);
     if (room <= 0) return stored;
-    const rest = limitSize(this.#unstable.slice(offset, hi), room);
+    const rest = limitSize(this.#copyOfTail(offset, hi), room);
     return rest.length === 1 && entriesSize(rest) > room ? stored : [...stored, ...rest];
   }
 
@@ -132,10 +140,7 @@ export class RaftLog {
     const lastNew = previous.index + entries.length;
     const conflict = this.#findConflict(entries);
     if (conflict !== undefined) {
-      assert(
-        conflict > this.#committed,
-        () => `entry ${conflict} conflict with committed entry [committed(${this.#committed})]`,
-      );
+      assert(conflict > this.#committed, () => `the leader's entry ${conflict} differs from a committed one`);
       this.append(entries.slice(conflict - previous.index - 1));
     }
     this.commitTo(Math.min(leaderCommit, lastNew));
@@ -146,11 +151,15 @@ export class RaftLog {
   append(entries: readonly Entry[]): number {
     const first = entries[0];
     if (first === undefined) return this.lastIndex;
-    assert(
-      first.index > this.#committed,
-      () => `after(${first.index - 1}) is out of range [committed(${this.#committed})]`,
-    );
-    this.#unstable.truncateAndAppend(entries);
+    assert(first.index > this.#committed, () => `entry ${first.index} is committed and cannot be replaced`);
+    assert(first.index <= this.#tailEnd, 'appended entries must leave no gap in the log');
+    if (first.index < this.#tailEnd) {
+      this.#trace?.({ kind: 'log-truncated', index: first.index });
+      this.#tailStart = Math.min(this.#tailStart, first.index);
+      this.#tail.length = first.index - this.#tailStart;
+      this.#nextToWrite = Math.min(this.#nextToWrite, first.index);
+    }
+    for (const entry of entries) this.#tail.push(entry);
     return this.lastIndex;
   }
 
@@ -171,8 +180,7 @@ export class RaftLog {
     if (index <= this.#committed) return;
     assert(
       index <= this.lastIndex,
-      () =>
-        `tocommit(${index}) is out of range [lastIndex(${this.lastIndex})]. Was the raft log corrupted, truncated, or lost?`,
+      () => `entry ${index} is committed, but the log ends at ${this.lastIndex}: this replica has lost entries`,
     );
     this.#committed = index;
   }
@@ -186,42 +194,56 @@ export class RaftLog {
 
   /** Replaces the whole log with a snapshot. */
   restore(snapshot: Snapshot): void {
-    this.#logger?.info(`log [${this}] starts to restore snapshot [index: ${snapshot.index}, term: ${snapshot.term}]`);
+    this.#trace?.({ kind: 'restoring', index: snapshot.index, term: snapshot.term });
     this.#committed = snapshot.index;
-    this.#unstable.restore(snapshot);
+    this.#tail = [];
+    this.#tailStart = snapshot.index + 1;
+    this.#nextToWrite = this.#tailStart;
+    this.#snapshot = snapshot;
+    this.#isWritingSnapshot = false;
   }
 
   get nextUnstableSnapshot(): Snapshot | undefined {
-    return this.#unstable.nextSnapshot;
+    return this.#isWritingSnapshot ? undefined : this.#snapshot;
   }
 
   get hasPendingSnapshot(): boolean {
-    return this.#unstable.snapshot !== undefined;
+    return this.#snapshot !== undefined;
   }
 
   get hasNextUnstableEntries(): boolean {
-    return this.#unstable.hasNextEntries;
+    return this.#nextToWrite < this.#tailEnd;
   }
 
   nextUnstableEntries(): readonly Entry[] {
-    return this.#unstable.nextEntries();
+    return this.hasNextUnstableEntries ? this.#copyOfTail(this.#nextToWrite, this.#tailEnd) : NO_ENTRIES;
   }
 
   /** True if any entries are not durable yet, whether or not the host has received them. */
   get hasUnstableEntries(): boolean {
-    return this.#unstable.length > 0;
+    return this.#tail.length > 0;
   }
 
+  /** Records that the host has been asked to write all current entries and the snapshot. */
   acceptUnstable(): void {
-    this.#unstable.acceptInProgress();
+    this.#nextToWrite = this.#tailEnd;
+    this.#isWritingSnapshot = this.#snapshot !== undefined;
   }
 
-  stableTo(id: EntryId): void {
-    this.#unstable.stableTo(id.index, id.term);
+  /** Records that the log is durable up to an entry. It is ignored if that entry has since been overwritten. */
+  stableTo({ index, term }: EntryId): void {
+    const count = index + 1 - this.#tailStart;
+    if (count <= 0 || this.#tail[count - 1]?.term !== term) {
+      this.#trace?.({ kind: 'stale-write', index, term });
+      return;
+    }
+    this.#tail = count === this.#tail.length ? [] : this.#tail.slice(count);
+    this.#tailStart = index + 1;
+    this.#nextToWrite = Math.max(this.#nextToWrite, this.#tailStart);
   }
 
   stableSnapshotTo(index: number): void {
-    this.#unstable.stableSnapshotTo(index);
+    if (this.#snapshot?.index === index) this.#snapshot = undefined;
   }
 
   /** With `allowUnstable` entries may be applied in the same step that makes them durable. */
@@ -232,7 +254,7 @@ export class RaftLog {
   nextCommittedEntries(allowUnstable: boolean): readonly Entry[] {
     if (!this.hasNextCommittedEntries(allowUnstable)) return NO_ENTRIES;
     const room = this.#maxApplyingSize - this.#applyingSize;
-    assert(room > 0, () => `applying entry size (${this.#applyingSize}) exceeds its limit (${this.#maxApplyingSize})`);
+    assert(room > 0, () => `${this.#applyingSize} bytes are being applied, which leaves no room for more`);
     const entries = this.slice(this.#applying + 1, this.#maxAppliableIndex(allowUnstable) + 1, room);
     assert(typeof entries !== 'string', () => `committed entries after ${this.#applying} are gone`);
     return entries;
@@ -240,7 +262,7 @@ export class RaftLog {
 
   /** Records that the host received the committed entries up to `index`, which total `size` bytes. */
   acceptApplying(index: number, size: number, allowUnstable: boolean): void {
-    assert(index <= this.#committed, () => `applying(${index}) is out of range [committed(${this.#committed})]`);
+    assert(index <= this.#committed, () => `entry ${index} is being applied but is not committed`);
     this.#applying = index;
     this.#applyingSize += size;
     this.#applyingPaused =
@@ -251,7 +273,7 @@ export class RaftLog {
   appliedTo(index: number, size: number): void {
     assert(
       index <= this.#committed && index >= this.#applied,
-      () => `applied(${index}) is out of range [prevApplied(${this.#applied}), committed(${this.#committed})]`,
+      () => `the applied index ${index} must be between ${this.#applied} and ${this.#committed}`,
     );
     this.#applied = index;
     this.#applying = Math.max(this.#applying, index);
@@ -260,19 +282,31 @@ export class RaftLog {
   }
 
   snapshot(): ReturnType<Storage['snapshot']> {
-    return this.#unstable.snapshot ?? this.#storage.snapshot();
+    return this.#snapshot ?? this.#storage.snapshot();
   }
 
-  toString(): string {
-    const { offset, offsetInProgress, length } = this.#unstable;
-    return (
-      `committed=${this.#committed}, applied=${this.#applied}, applying=${this.#applying}, unstable.offset=${offset}, ` +
-      `unstable.offsetInProgress=${offsetInProgress}, len(unstable.Entries)=${length}`
-    );
+  /** How far the host is with writing and applying, for diagnostics. */
+  get cursors(): Readonly<Record<'applying' | 'tailStart' | 'tailEnd' | 'nextToWrite', number>> {
+    return {
+      applying: this.#applying,
+      tailStart: this.#tailStart,
+      tailEnd: this.#tailEnd,
+      nextToWrite: this.#nextToWrite,
+    };
+  }
+
+  get #tailEnd(): number {
+    return this.#tailStart + this.#tail.length;
+  }
+
+  /** The host gets copies, so that a later truncation does not affect it. */
+  #copyOfTail(lo: number, hi: number): readonly Entry[] {
+    assert(this.#tailStart <= lo && lo <= hi && hi <= this.#tailEnd, 'the entries must be in the unstable tail');
+    return this.#tail.slice(lo - this.#tailStart, hi - this.#tailStart);
   }
 
   #maxAppliableIndex(allowUnstable: boolean): number {
-    return allowUnstable ? this.#committed : Math.min(this.#committed, this.#unstable.offset - 1);
+    return allowUnstable ? this.#committed : Math.min(this.#committed, this.#tailStart - 1);
   }
 
   /** Returns the index of the first entry that is not in the log, or undefined if all are. */
@@ -280,9 +314,7 @@ export class RaftLog {
     for (const entry of entries) {
       if (this.matchesTerm(entry)) continue;
       if (entry.index <= this.lastIndex) {
-        this.#logger?.info(
-          `found conflict at index ${entry.index} [existing term: ${this.termOrZero(entry.index)}, conflicting term: ${entry.term}]`,
-        );
+        this.#trace?.({ kind: 'log-conflict', index: entry.index, term: entry.term });
       }
       return entry.index;
     }

@@ -125,16 +125,6 @@ export class Progress {
     return true;
   }
 
-  toString(): string {
-    let text = `${this.state} match=${this.match} next=${this.next}`;
-    if (this.isLearner) text += ' learner';
-    if (this.paused) text += ' paused';
-    if (this.pendingSnapshot > 0) text += ` pendingSnap=${this.pendingSnapshot}`;
-    if (!this.recentActive) text += ' inactive';
-    if (this.inflights.count > 0) text += ` inflight=${this.inflights.count}${this.inflights.full ? '[full]' : ''}`;
-    return text;
-  }
-
   #resetState(state: ProgressState): void {
     this.msgAppFlowPaused = false;
     this.pendingSnapshot = 0;

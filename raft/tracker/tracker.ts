@@ -3,17 +3,15 @@
  * configuration and the progress map are replaced together and never edited in place (see confchange/).
  */
 import type { ConfState } from '../message.ts';
-import { describeJoint, describeVoters } from '../quorum/describe.ts';
 import {
   type JointConfig,
   jointCommittedIndex,
   jointVoteResult,
-  majorityVoteResult,
   type VoteResult,
   type VoterSet,
   votersWithout,
 } from '../quorum/quorum.ts';
-import type { Progress, ProgressLimits } from './progress.ts';
+import type { Progress } from './progress.ts';
 
 /**
  * Invariants: learners and voters are disjoint; learnersNext ⊆ outgoing voters: they become learners when the joint
@@ -40,13 +38,6 @@ function ascending(ids: Iterable<number>): readonly number[] {
   return [...ids].sort((a, b) => a - b);
 }
 
-export function describeTrackerConfig(config: TrackerConfig): string {
-  let text = `voters=${describeJoint(config.voters)}`;
-  if (config.learners.size > 0) text += ` learners=${describeVoters(config.learners)}`;
-  if (config.learnersNext.size > 0) text += ` learners_next=${describeVoters(config.learnersNext)}`;
-  return config.autoLeave ? `${text} autoleave` : text;
-}
-
 export function confStateOf(config: TrackerConfig): ConfState {
   return {
     voters: ascending(config.voters.incoming),
@@ -58,7 +49,6 @@ export function confStateOf(config: TrackerConfig): ConfState {
 }
 
 export class ProgressTracker {
-  readonly limits: ProgressLimits;
   #config: TrackerConfig = EMPTY_TRACKER_CONFIG;
   #progress: ProgressMap = new Map();
   #ids: readonly number[] = [];
@@ -67,10 +57,6 @@ export class ProgressTracker {
   #givenUp: { readonly gone: VoterSet; readonly last: number } | undefined;
   readonly #votes = new Map<number, boolean>();
   readonly #acked = (id: number): number | undefined => this.#progress.get(id)?.match;
-
-  constructor(limits: ProgressLimits) {
-    this.limits = limits;
-  }
 
   get config(): TrackerConfig {
     return this.#config;
@@ -135,7 +121,7 @@ export class ProgressTracker {
   quorumActive(): boolean {
     const active = new Map<number, boolean>();
     for (const [id, { recentActive }] of this.#progress) active.set(id, recentActive);
-    return jointVoteResult(this.#deciding, active) === 'VoteWon';
+    return this.hasQuorum(active);
   }
 
   resetVotes(): void {
@@ -147,23 +133,16 @@ export class ProgressTracker {
     if (!this.#votes.has(id)) this.#votes.set(id, granted);
   }
 
-  tallyVotes(): { readonly granted: number; readonly rejected: number; readonly result: VoteResult } {
-    let granted = 0;
-    let rejected = 0;
-    for (const [id, progress] of this.#progress) {
-      const vote = this.#votes.get(id);
-      if (progress.isLearner || vote === undefined) continue;
-      if (vote) granted += 1;
-      else rejected += 1;
-    }
-    return { granted, rejected, result: jointVoteResult(this.#deciding, this.#votes) };
+  get votes(): ReadonlyMap<number, boolean> {
+    return this.#votes;
+  }
+
+  electionResult(): VoteResult {
+    return jointVoteResult(this.#deciding, this.#votes);
   }
 
   /** Returns whether the members in `acks` include a quorum. */
   hasQuorum(acks: ReadonlyMap<number, boolean>): boolean {
-    return (
-      majorityVoteResult(this.#deciding.incoming, acks) === 'VoteWon' &&
-      majorityVoteResult(this.#deciding.outgoing, acks) === 'VoteWon'
-    );
+    return jointVoteResult(this.#deciding, acks) === 'VoteWon';
   }
 }

@@ -2,6 +2,7 @@
  * An in-process Raft cluster for data-driven tests. Nothing is written, sent or applied until a directive requests it.
  * The state machine appends the data of each applied entry and then takes a snapshot; followers receive the newest one.
  */
+
 import {
   type ConfChange,
   type ConfChangeV2,
@@ -20,9 +21,10 @@ import {
   type StepOutcome,
 } from '../../../raft/index.ts';
 import { describeEntries, describeMessage, describeProgressMap, describeReady } from './describe.ts';
+import { logLinesOf } from './log-lines.ts';
 import { Output } from './output.ts';
 
-export type NodeSettings = Partial<Omit<Config, 'id' | 'storage' | 'logger'>>;
+export type NodeSettings = Partial<Omit<Config, 'id' | 'storage' | 'onEvent'>>;
 
 const ELECTION_TICK = 3;
 const HEARTBEAT_TICK = 1;
@@ -92,7 +94,10 @@ export class Cluster {
       applied: snapshot.index,
       id,
       storage,
-      logger: this.output,
+      onEvent: (event, node) => {
+        const [level, ...lines] = logLinesOf(event, node);
+        for (const line of lines) this.output.log(level, line);
+      },
     });
     const asyncStorageWrites = settings.asyncStorageWrites ?? false;
     this.#members.push({ id, node, storage, history, asyncStorageWrites, appendWork: [], applyWork: [] });

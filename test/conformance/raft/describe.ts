@@ -1,6 +1,13 @@
 /** Formats entries, messages, quorums and progress as the golden files of etcd-io/raft show them. */
 
-import { asConfChangeV2, decodeConfChange, describeConfChanges } from '../../../raft/confchange/conf-change.ts';
+import {
+  asConfChangeV2,
+  type ConfChange,
+  type ConfChangeSingle,
+  type ConfChangeType,
+  type ConfChangeV2,
+  decodeConfChange,
+} from '../../../raft/confchange/conf-change.ts';
 import {
   type ConfState,
   type Entry,
@@ -12,9 +19,10 @@ import {
   type Snapshot,
   type SoftState,
 } from '../../../raft/message.ts';
-import { type AckedIndex, type JointConfig, jointIds } from '../../../raft/quorum/quorum.ts';
+import { type AckedIndex, type JointConfig, jointIds, type VoterSet } from '../../../raft/quorum/quorum.ts';
 import type { Ready } from '../../../raft/ready.ts';
 import type { Progress } from '../../../raft/tracker/progress.ts';
+import type { TrackerConfig } from '../../../raft/tracker/tracker.ts';
 
 function quoted(data: Uint8Array): string {
   return JSON.stringify(Buffer.from(data.buffer, data.byteOffset, data.byteLength).toString('latin1'));
@@ -119,6 +127,64 @@ export function describeProgressBars(config: JointConfig, acked: AckedIndex): st
 export function describeProgressMap(progress: ReadonlyMap<number, Progress>): string {
   return [...progress]
     .sort(([a], [b]) => a - b)
-    .map(([id, one]) => `${id}: ${one}\n`)
+    .map(([id, one]) => `${id}: ${describeProgress(one)}\n`)
     .join('');
+}
+
+const LETTERS: Readonly<Record<ConfChangeType, string>> = {
+  AddNode: 'v',
+  RemoveNode: 'r',
+  AddLearnerNode: 'l',
+  UpdateNode: 'u',
+};
+
+/** Formats changes like `v1 l2 r3 u4`: add voter 1, add learner 2, remove 3, update 4. */
+export function describeConfChanges(changes: readonly ConfChangeSingle[]): string {
+  return changes.map(({ type, nodeId }) => `${LETTERS[type]}${nodeId}`).join(' ');
+}
+
+/** Returns the protobuf text form of a change, for logging. */
+export function confChangeText(change: ConfChange | ConfChangeV2): string {
+  const single = ({ type, nodeId }: ConfChangeSingle): string => `type:ConfChange${type} node_id:${nodeId}`;
+  if (change.kind === 'ConfChange') return single(change);
+  const changes = change.changes.map((one) => ` changes:{${single(one)}}`).join('');
+  return `transition:ConfChangeTransition${change.transition}${changes}`;
+}
+
+/** The inverse of `describeConfChanges`. Returns the offending word if the text is malformed. */
+export function parseConfChanges(text: string): readonly ConfChangeSingle[] | { readonly unknown: string } {
+  const changes: ConfChangeSingle[] = [];
+  for (const word of text.split(/\s+/).filter((part) => part !== '')) {
+    const type = (Object.keys(LETTERS) as ConfChangeType[]).find((candidate) => LETTERS[candidate] === word[0]);
+    if (type === undefined || !/^\d+$/.test(word.slice(1))) return { unknown: word };
+    changes.push({ type, nodeId: Number(word.slice(1)) });
+  }
+  return changes;
+}
+
+function describeVoters(voters: VoterSet): string {
+  return `(${[...voters].sort((a, b) => a - b).join(' ')})`;
+}
+
+function describeJoint(config: JointConfig): string {
+  const incoming = describeVoters(config.incoming);
+  return config.outgoing.size === 0 ? incoming : `${incoming}&&${describeVoters(config.outgoing)}`;
+}
+
+export function describeTrackerConfig(config: TrackerConfig): string {
+  let text = `voters=${describeJoint(config.voters)}`;
+  if (config.learners.size > 0) text += ` learners=${describeVoters(config.learners)}`;
+  if (config.learnersNext.size > 0) text += ` learners_next=${describeVoters(config.learnersNext)}`;
+  return config.autoLeave ? `${text} autoleave` : text;
+}
+
+export function describeProgress(progress: Progress): string {
+  let text = `${progress.state} match=${progress.match} next=${progress.next}`;
+  if (progress.isLearner) text += ' learner';
+  if (progress.paused) text += ' paused';
+  if (progress.pendingSnapshot > 0) text += ` pendingSnap=${progress.pendingSnapshot}`;
+  if (!progress.recentActive) text += ' inactive';
+  if (progress.inflights.count > 0)
+    text += ` inflight=${progress.inflights.count}${progress.inflights.full ? '[full]' : ''}`;
+  return text;
 }

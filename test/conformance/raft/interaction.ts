@@ -1,13 +1,14 @@
 /** Runs the interaction/ cases, in which directives drive one Raft cluster per file. */
+
 import {
   type ConfChange,
   type ConfChangeTransition,
   type ConfChangeV2,
   EMPTY_SNAPSHOT,
-  parseConfChanges,
   type Snapshot,
 } from '../../../raft/index.ts';
 import { Cluster, type NodeSettings } from './cluster.ts';
+import { parseConfChanges } from './describe.ts';
 import { type Level, levelOf } from './output.ts';
 import { type Argument, type Case, positional, valuesOf } from './script.ts';
 

@@ -1,7 +1,6 @@
 /**
  * Collects the log lines and directive output of a test cluster in one stream. Log level `none` suppresses everything.
  */
-import type { Logger } from '../../../raft/index.ts';
 
 const LEVELS = ['DEBUG', 'INFO', 'WARN', 'ERROR', 'FATAL', 'NONE'] as const;
 export type Level = (typeof LEVELS)[number];
@@ -10,7 +9,7 @@ export function levelOf(name: string): Level | undefined {
   return LEVELS.find((level) => level === name.toUpperCase());
 }
 
-export class Output implements Logger {
+export class Output {
   level: Level = 'DEBUG';
   #text = '';
 
@@ -39,23 +38,7 @@ export class Output implements Logger {
     this.#text = before + lines.map((line) => `  ${line}\n`).join('');
   }
 
-  debug(message: string): void {
-    this.#log('DEBUG', message);
-  }
-
-  info(message: string): void {
-    this.#log('INFO', message);
-  }
-
-  warning(message: string): void {
-    this.#log('WARN', message);
-  }
-
-  error(message: string): void {
-    this.#log('ERROR', message);
-  }
-
-  #log(level: Level, message: string): void {
+  log(level: Level, message: string): void {
     if (LEVELS.indexOf(level) >= LEVELS.indexOf(this.level)) this.write(`${level} ${message}\n`);
   }
 }

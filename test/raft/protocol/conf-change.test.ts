@@ -7,10 +7,9 @@ import {
   type ConfChangeTransition,
   type ConfChangeV2,
   decodeConfChange,
-  describeConfChanges,
   encodeConfChange,
-  parseConfChanges,
 } from '../../../raft/index.ts';
+import { describeConfChanges, parseConfChanges } from '../../conformance/raft/describe.ts';
 import { fc } from '../../support/fast-check.ts';
 import { bytes, handleReady, makePeer, type Peer } from './harness.ts';
 
@@ -113,5 +112,5 @@ test('an explicit joint change stays until an empty one is applied', () => {
 
 test('applying an impossible change is a broken invariant', () => {
   const { node } = lead();
-  assert.throws(() => node.applyConfChange(change('Auto', 'r1')), /removed all voters/);
+  assert.throws(() => node.applyConfChange(change('Auto', 'r1')), /no-voters-after/);
 });
