@@ -4,99 +4,68 @@
  */
 
 import { MAX_TS, type Ts } from '../../base/index.ts';
-import { type Handlers, pdpb } from '../../base/rpc/index.ts';
+import type { pdpb } from '../../base/rpc/index.ts';
 import { type FullGcState, GC_WORKER, type GcBarrier } from '../cluster/gc.ts';
 import type { PlacementDriver } from '../server/placement-driver.ts';
-import type { Responder } from './responder.ts';
+import type { PdReplies } from './responder.ts';
 
 const MS_PER_SECOND = 1000;
 /** A TTL of at least this many seconds never expires. */
 const FOREVER_SECONDS = 1n << 40n;
 
-export function gcHandlers(
-  driver: PlacementDriver,
-  responder: Responder,
-  nowMs: () => number,
-): Handlers<typeof pdpb.PDDefinition> {
-  return { ...stateHandlers(driver, responder, nowMs), ...olderHandlers(driver, responder, nowMs) };
-}
-
-function stateHandlers(
-  driver: PlacementDriver,
-  responder: Responder,
-  nowMs: () => number,
-): Handlers<typeof pdpb.PDDefinition> {
+export function gcStateHandlers(driver: PlacementDriver, nowMs: () => number): PdReplies {
   return {
-    getGCState: responder.respond(pdpb.GetGCStateResponse, (request: pdpb.GetGCStateRequest) => ({
+    getGCState: (request) => ({
       gcState: stateToProto(driver.gcState, request.excludeGcBarriers, nowMs()),
-    })),
-    advanceTxnSafePoint: responder.respond(
-      pdpb.AdvanceTxnSafePointResponse,
-      async ({ target }: pdpb.AdvanceTxnSafePointRequest) => {
-        const old = driver.gcState.txnSafePoint;
-        const { txnSafePoint, barriers } = await driver.advanceTxnSafePoint(target as Ts);
-        const blocker = txnSafePoint < target ? barriers.find(({ ts }) => ts === txnSafePoint) : undefined;
-        return {
-          oldTxnSafePoint: old,
-          newTxnSafePoint: txnSafePoint,
-          blockerDescription: blocker === undefined ? '' : `GC barrier ${blocker.barrierId}`,
-        };
-      },
-    ),
-    advanceGCSafePoint: responder.respond(
-      pdpb.AdvanceGCSafePointResponse,
-      async ({ target }: pdpb.AdvanceGCSafePointRequest) => {
-        const old = driver.gcState.gcSafePoint;
-        const { gcSafePoint } = await driver.advanceGcSafePoint(target as Ts);
-        return { oldGcSafePoint: old, newGcSafePoint: gcSafePoint };
-      },
-    ),
-    setGCBarrier: responder.respond(pdpb.SetGCBarrierResponse, async (request: pdpb.SetGCBarrierRequest) => {
+    }),
+    advanceTxnSafePoint: async ({ target }) => {
+      const old = driver.gcState.txnSafePoint;
+      const { txnSafePoint, barriers } = await driver.advanceTxnSafePoint(target as Ts);
+      const blocker = txnSafePoint < target ? barriers.find(({ ts }) => ts === txnSafePoint) : undefined;
+      return {
+        oldTxnSafePoint: old,
+        newTxnSafePoint: txnSafePoint,
+        blockerDescription: blocker === undefined ? '' : `GC barrier ${blocker.barrierId}`,
+      };
+    },
+    advanceGCSafePoint: async ({ target }) => {
+      const old = driver.gcState.gcSafePoint;
+      const { gcSafePoint } = await driver.advanceGcSafePoint(target as Ts);
+      return { oldGcSafePoint: old, newGcSafePoint: gcSafePoint };
+    },
+    setGCBarrier: async (request) => {
       const barrier = barrierOf(request.barrierId, request.barrierTs, request.ttlSeconds, nowMs());
       await driver.setGcBarrier(barrier);
       return { newBarrierInfo: barrierToProto(barrier, nowMs()) };
-    }),
-    deleteGCBarrier: responder.respond(
-      pdpb.DeleteGCBarrierResponse,
-      async ({ barrierId }: pdpb.DeleteGCBarrierRequest) => {
-        const barrier = driver.gcState.barriers.find((one) => one.barrierId === barrierId);
-        await driver.deleteGcBarrier(barrierId);
-        return barrier === undefined ? {} : { deletedBarrierInfo: barrierToProto(barrier, nowMs()) };
-      },
-    ),
+    },
+    deleteGCBarrier: async ({ barrierId }) => {
+      const barrier = driver.gcState.barriers.find((one) => one.barrierId === barrierId);
+      await driver.deleteGcBarrier(barrierId);
+      return barrier === undefined ? {} : { deletedBarrierInfo: barrierToProto(barrier, nowMs()) };
+    },
   };
 }
 
-function olderHandlers(
-  driver: PlacementDriver,
-  responder: Responder,
-  nowMs: () => number,
-): Handlers<typeof pdpb.PDDefinition> {
+export function serviceSafePointHandlers(driver: PlacementDriver, nowMs: () => number): PdReplies {
   return {
-    getGCSafePoint: responder.respond(pdpb.GetGCSafePointResponse, (_request: pdpb.GetGCSafePointRequest) => ({
+    getGCSafePoint: () => ({
       safePoint: driver.gcState.gcSafePoint,
-    })),
-    updateGCSafePoint: responder.respond(
-      pdpb.UpdateGCSafePointResponse,
-      async ({ safePoint }: pdpb.UpdateGCSafePointRequest) => {
-        await driver.advanceTxnSafePoint(safePoint as Ts);
-        return { newSafePoint: (await driver.advanceGcSafePoint(safePoint as Ts)).gcSafePoint };
-      },
-    ),
-    updateServiceGCSafePoint: responder.respond(
-      pdpb.UpdateServiceGCSafePointResponse,
-      async (request: pdpb.UpdateServiceGCSafePointRequest) => {
-        const serviceId = Buffer.from(request.serviceId).toString();
-        const ts = request.safePoint as Ts;
-        if (serviceId === GC_WORKER) await driver.advanceTxnSafePoint(ts);
-        else if (request.TTL <= 0n) await driver.deleteGcBarrier(serviceId);
-        // A safe point that is too old is not an error. The service detects it from the minimum in the response.
-        else if (ts >= driver.gcState.txnSafePoint) {
-          await driver.setGcBarrier(barrierOf(serviceId, ts, request.TTL, nowMs()));
-        }
-        return leastService(driver.gcState, nowMs());
-      },
-    ),
+    }),
+    updateGCSafePoint: async ({ safePoint }) => {
+      await driver.advanceTxnSafePoint(safePoint as Ts);
+      return { newSafePoint: (await driver.advanceGcSafePoint(safePoint as Ts)).gcSafePoint };
+    },
+    updateServiceGCSafePoint: async (request) => {
+      const serviceId = Buffer.from(request.serviceId).toString();
+      const ts = request.safePoint as Ts;
+      if (serviceId === GC_WORKER) await driver.advanceTxnSafePoint(ts);
+      else if (request.TTL <= 0n) await driver.deleteGcBarrier(serviceId);
+      // A safe point that is too old is not an error. The service detects it from the minimum in the response.
+      else if (ts >= driver.gcState.txnSafePoint) {
+        await driver.setGcBarrier(barrierOf(serviceId, ts, request.TTL, nowMs()));
+      }
+      return leastService(driver.gcState, nowMs());
+    },
   };
 }
 

@@ -13,7 +13,7 @@ import {
   type Ts,
   type ValueOrPromise,
 } from '../../base/index.ts';
-import { type CallOptions, pdpb, RpcError } from '../../base/rpc/index.ts';
+import { pdpb, RpcError } from '../../base/rpc/index.ts';
 import type { AdminAnswer, AdminQuestion } from '../client/pd-admin.ts';
 import { longPollMsOf } from '../client/pd-admin.ts';
 import type { PdClient } from '../client/pd-client.ts';
@@ -33,8 +33,9 @@ import { downPeersFromProto, storeHeartbeatFromProto, storeHeartbeatToProto } fr
 import { inventoryToProto, ordersFromProto } from './convert-recovery.ts';
 import { checkHeader } from './errors.ts';
 import { HeartbeatStream } from './heartbeat-stream.ts';
-import { CALL_TIMEOUT_MS, LeaderFinder, type LeaderFinderOptions, type PdService } from './leader-finder.ts';
+import { CALL_TIMEOUT_MS, LeaderFinder, type LeaderFinderOptions } from './leader-finder.ts';
 import { endToProto, peerFromProto, regionFromProto, regionToProto, storeFromProto, storeToProto } from './metapb.ts';
+import { type PdCall, pdCallOf } from './pd-calls.ts';
 import { GcStates, type SafePoints } from './safe-points.ts';
 import { ServiceSafePoints } from './service-safe-points.ts';
 import { TsoStream } from './tso-stream.ts';
@@ -47,14 +48,10 @@ const SPLIT_RETRIES = 3n;
 /** Signals to PD members that this client finds the leader by itself, so that they do not forward its calls. */
 const COMPONENT = 'shoal';
 
-interface Headed {
-  readonly header?: pdpb.ResponseHeader | undefined;
-}
-
 export class GrpcPdClient implements PdClient {
   readonly clusterId: bigint;
   readonly #leader: LeaderFinder;
-  readonly #header: pdpb.RequestHeader;
+  readonly #call: PdCall;
   readonly #ownMember: GrpcPdClientOptions['ownMember'];
   readonly #tso: TsoStream;
   readonly #heartbeats: HeartbeatStream;
@@ -64,9 +61,10 @@ export class GrpcPdClient implements PdClient {
     this.#ownMember = ownMember;
     this.clusterId = leader.clusterId;
     this.#leader = leader;
-    this.#header = pdpb.RequestHeader.create({ clusterId: leader.clusterId, callerComponent: COMPONENT });
-    this.#safePoints = new GcStates(leader, this.#header);
-    this.#tso = new TsoStream({ leader, timers, header: this.#header });
+    const header = pdpb.RequestHeader.create({ clusterId: leader.clusterId, callerComponent: COMPONENT });
+    this.#call = pdCallOf(leader, header);
+    this.#safePoints = new GcStates(this.#call);
+    this.#tso = new TsoStream({ leader, timers, header });
     this.#heartbeats = new HeartbeatStream({
       open: () => leader.current.service.regionHeartbeat(),
       isThere: () =>
@@ -75,7 +73,7 @@ export class GrpcPdClient implements PdClient {
           recoverWith(() => false),
         ),
       timers,
-      header: this.#header,
+      header,
     });
     leader.onMove(() => this.#heartbeats.moved());
   }
@@ -102,36 +100,35 @@ export class GrpcPdClient implements PdClient {
 
   /** Returns the members as the leader knows them. TiKV's PD does not support this. */
   members(): Promise<pdpb.GetMembersResponse> {
-    return this.#ask(async (pd, options) => {
+    return this.#leader.call(async (pd, options) => {
       const response = await pd.getMembers(pdpb.GetMembersRequest.create(), options);
       const isLeader = response.leader?.memberId === response.memberId && response.header?.clusterId === this.clusterId;
       if (!isLeader) throw new RpcError('unavailable', 'not leader');
+      checkHeader(response.header);
       return response;
-    });
+    }, CALL_TIMEOUT_MS);
   }
 
   async isBootstrapped(): Promise<boolean> {
-    return (await this.#ask((pd, options) => pd.isBootstrapped({ header: this.#header }, options))).bootstrapped;
+    return (await this.#call('isBootstrapped', {})).bootstrapped;
   }
 
   async bootstrap(store: StoreDescriptor, region: Region): Promise<void> {
-    const request = { header: this.#header, store: storeToProto(store), region: regionToProto(region) };
-    await this.#ask((pd, options) => pd.bootstrap(request, options));
+    await this.#call('bootstrap', { store: storeToProto(store), region: regionToProto(region) });
   }
 
   async allocateIds(count: number): Promise<number> {
-    const { id } = await this.#ask((pd, options) => pd.allocID({ header: this.#header, count }, options));
+    const { id } = await this.#call('allocID', { count });
     return Number(id) - count + 1;
   }
 
   async putStore(store: StoreDescriptor): Promise<void> {
-    await this.#ask((pd, options) => pd.putStore({ header: this.#header, store: storeToProto(store) }, options));
+    await this.#call('putStore', { store: storeToProto(store) });
   }
 
   async getStore(storeId: StoreId): Promise<StoreDescriptor | undefined> {
     try {
-      const request = { header: this.#header, storeId: BigInt(storeId) };
-      const { store } = await this.#ask((pd, options) => pd.getStore(request, options));
+      const { store } = await this.#call('getStore', { storeId: BigInt(storeId) });
       return store === undefined ? undefined : storeFromProto(store);
     } catch (error) {
       // pdpb has no error type for an unknown store.
@@ -141,24 +138,21 @@ export class GrpcPdClient implements PdClient {
   }
 
   async getAllStores(options?: { readonly includeTombstones: boolean }): Promise<readonly StoreDescriptor[]> {
-    const request = { header: this.#header, excludeTombstoneStores: options?.includeTombstones !== true };
-    return (await this.#ask((pd, options) => pd.getAllStores(request, options))).stores.map(storeFromProto);
+    const excludeTombstoneStores = options?.includeTombstones !== true;
+    return (await this.#call('getAllStores', { excludeTombstoneStores })).stores.map(storeFromProto);
   }
 
   async storeHeartbeat(heartbeat: StoreHeartbeat, inventory?: Inventory): Promise<RecoveryOrders | undefined> {
     this.#heartbeats.greet(heartbeat.storeId);
     const stats = storeHeartbeatToProto(heartbeat);
     const storeReport = inventory && inventoryToProto(inventory);
-    const { recoveryPlan } = await this.#ask((pd, options) =>
-      pd.storeHeartbeat(pdpb.StoreHeartbeatRequest.create({ header: this.#header, stats, storeReport }), options),
-    );
+    const { recoveryPlan } = await this.#call('storeHeartbeat', { stats, storeReport });
     return recoveryPlan && ordersFromProto(recoveryPlan);
   }
 
   /** The leader count in the result is 0, because pdpb does not carry it. */
   async getStoreReport(storeId: StoreId): Promise<StoreHeartbeat | undefined> {
-    const request = { header: this.#header, storeId: BigInt(storeId) };
-    const { stats } = await this.#ask((pd, options) => pd.getStore(request, options));
+    const { stats } = await this.#call('getStore', { storeId: BigInt(storeId) });
     return stats === undefined ? undefined : storeHeartbeatFromProto(stats);
   }
 
@@ -175,10 +169,7 @@ export class GrpcPdClient implements PdClient {
   }
 
   async askBatchSplit(region: Region, count: number): Promise<readonly SplitIds[]> {
-    const request = { header: this.#header, region: regionToProto(region), splitCount: count };
-    const { ids } = await this.#ask((pd, options) =>
-      pd.askBatchSplit(pdpb.AskBatchSplitRequest.create(request), options),
-    );
+    const { ids } = await this.#call('askBatchSplit', { region: regionToProto(region), splitCount: count });
     return ids.map(({ newRegionId, newPeerIds }) => ({
       newRegionId: Number(newRegionId) as RegionId,
       newPeerIds: newPeerIds.map((id) => Number(id) as PeerId),
@@ -186,31 +177,25 @@ export class GrpcPdClient implements PdClient {
   }
 
   async reportBatchSplit(regions: readonly Region[]): Promise<void> {
-    const request = { header: this.#header, regions: regions.map(regionToProto) };
-    await this.#ask((pd, options) => pd.reportBatchSplit(request, options));
+    await this.#call('reportBatchSplit', { regions: regions.map(regionToProto) });
   }
 
   async getRegion(regionKey: Key): Promise<RegionWithLeader | undefined> {
-    const request = { header: this.#header, regionKey: keyToBytes(regionKey), needBuckets: false };
-    return withLeader(await this.#ask((pd, options) => pd.getRegion(request, options)));
+    return withLeader(await this.#call('getRegion', { regionKey: keyToBytes(regionKey) }));
   }
 
   async getPrevRegion(regionKey: Key): Promise<RegionWithLeader | undefined> {
-    const request = { header: this.#header, regionKey: keyToBytes(regionKey), needBuckets: false };
-    return withLeader(await this.#ask((pd, options) => pd.getPrevRegion(request, options)));
+    return withLeader(await this.#call('getPrevRegion', { regionKey: keyToBytes(regionKey) }));
   }
 
   async getRegionById(regionId: RegionId): Promise<RegionWithLeader | undefined> {
-    const request = { header: this.#header, regionId: BigInt(regionId), needBuckets: false };
-    return withLeader(await this.#ask((pd, options) => pd.getRegionByID(request, options)));
+    return withLeader(await this.#call('getRegionByID', { regionId: BigInt(regionId) }));
   }
 
   async scanRegions(range: KeyRange, limit: number): Promise<readonly RegionWithLeader[]> {
     const { start, end } = range;
-    const request = { header: this.#header, startKey: keyToBytes(start), endKey: endToProto(end), limit };
-    const { regions } = await this.#ask((pd, options) =>
-      pd.scanRegions({ ...request, endKey: Buffer.from(request.endKey) }, options),
-    );
+    const request = { startKey: keyToBytes(start), endKey: endToProto(end), limit };
+    const { regions } = await this.#call('scanRegions', request);
     return regions.flatMap((one) => {
       const known = withLeader(one);
       return known === undefined ? [] : [{ ...known, statistics: statisticsFromProto(one) }];
@@ -219,8 +204,7 @@ export class GrpcPdClient implements PdClient {
 
   async splitRegions(keys: readonly Key[]): ReturnType<PdClient['splitRegions']> {
     const splitKeys = keys.map(keyToBytes);
-    const request = pdpb.SplitRegionsRequest.create({ header: this.#header, splitKeys, retryLimit: SPLIT_RETRIES });
-    const response = await this.#ask((pd, options) => pd.splitRegions(request, options), SPLIT_TIMEOUT_MS);
+    const response = await this.#call('splitRegions', { splitKeys, retryLimit: SPLIT_RETRIES }, SPLIT_TIMEOUT_MS);
     return {
       regionIds: response.regionsId.map((id) => Number(id) as RegionId),
       isComplete: response.finishedPercentage >= 100n,
@@ -228,8 +212,7 @@ export class GrpcPdClient implements PdClient {
   }
 
   async scatterRegions(regionIds: readonly RegionId[]): Promise<void> {
-    const request = pdpb.ScatterRegionRequest.create({ header: this.#header, regionsId: regionIds.map(BigInt) });
-    await this.#ask((pd, options) => pd.scatterRegion(request, options));
+    await this.#call('scatterRegion', { regionsId: regionIds.map(BigInt) });
   }
 
   getGcState(): Promise<GcState> {
@@ -255,18 +238,13 @@ export class GrpcPdClient implements PdClient {
 
   /** TiKV's PD 8.5 does not support this. */
   async deleteGcBarrier(barrierId: string): Promise<void> {
-    const request = pdpb.DeleteGCBarrierRequest.create({ header: this.#header, barrierId });
-    await this.#ask((pd, options) => pd.deleteGCBarrier(request, options));
+    await this.#call('deleteGCBarrier', { barrierId });
   }
 
   async ask<Question extends AdminQuestion>(question: Question): Promise<AdminAnswer<Question['kind']>> {
-    const request = { header: this.#header, question: JSON.stringify(question) };
+    const fields = { question: JSON.stringify(question) };
     try {
-      const { answer } = await this.#ask(
-        (pd, options) => pd.administer(request, options),
-        CALL_TIMEOUT_MS,
-        longPollMsOf(question),
-      );
+      const { answer } = await this.#call('administer', fields, CALL_TIMEOUT_MS, longPollMsOf(question));
       return JSON.parse(answer) as AdminAnswer<Question['kind']>;
     } catch (error) {
       if (!(error instanceof PdError) || error.kind !== 'unsupported') throw error;
@@ -284,16 +262,6 @@ export class GrpcPdClient implements PdClient {
     return Promise.resolve();
   }
 
-  async #ask<Response extends Headed>(
-    request: (pd: PdService, options: CallOptions) => Promise<Response>,
-    timeoutMs = CALL_TIMEOUT_MS,
-    longPollMs = 0,
-  ): Promise<Response> {
-    const response = await this.#leader.call(request, timeoutMs, longPollMs);
-    checkHeader(response.header);
-    return response;
-  }
-
   async #withSafePoints<T>(use: (points: SafePoints) => Promise<T>): Promise<T> {
     const points = this.#safePoints;
     try {
@@ -301,7 +269,7 @@ export class GrpcPdClient implements PdClient {
     } catch (error) {
       const isOlder = error instanceof PdError && error.kind === 'unsupported' && points instanceof GcStates;
       if (!isOlder) throw error;
-      this.#safePoints = new ServiceSafePoints(this.#leader, this.#header);
+      this.#safePoints = new ServiceSafePoints(this.#leader, this.#call);
       return await use(this.#safePoints);
     }
   }

@@ -1,11 +1,17 @@
 /** The calls of pdpb.PD that only the leader serves. */
 
 import type { Clock } from '../../base/index.ts';
-import type { GrpcServer, Handlers, pdpb } from '../../base/rpc/index.ts';
+import { type GrpcServer, type Handlers, pdpb } from '../../base/rpc/index.ts';
 import type { PlacementDriver } from '../server/placement-driver.ts';
 import { clusterHandlers } from './cluster-handlers.ts';
-import { gcHandlers } from './gc-handlers.ts';
-import { regionHandlers, tikvOnlySplitHandlers } from './region-handlers.ts';
+import { gcStateHandlers, serviceSafePointHandlers } from './gc-handlers.ts';
+import {
+  changeHandlers,
+  lookUpHandlers,
+  serveHeartbeats,
+  serveQueries,
+  tikvOnlySplitHandlers,
+} from './region-handlers.ts';
 import { Responder } from './responder.ts';
 import { serveTso } from './tso-service.ts';
 
@@ -16,11 +22,25 @@ export function leaderHandlers(
   { guard, isTikvOnly }: Pick<GrpcServer, 'guard' | 'isTikvOnly'>,
 ): Handlers<typeof pdpb.PDDefinition> {
   const responder = new Responder(driver.clusterId, guard);
+  const nowMs = (): number => clock.nowMs();
   return {
-    ...clusterHandlers(driver, responder),
-    ...regionHandlers(driver, responder),
-    ...(isTikvOnly && tikvOnlySplitHandlers(driver, responder)),
-    ...gcHandlers(driver, responder, () => clock.nowMs()),
+    ...responder.handlersOf({
+      ...clusterHandlers(driver),
+      ...lookUpHandlers(driver),
+      ...changeHandlers(driver),
+      ...(isTikvOnly && tikvOnlySplitHandlers(driver)),
+      ...gcStateHandlers(driver, nowMs),
+      ...serviceSafePointHandlers(driver, nowMs),
+    }),
+    loadGlobalConfig: ({ names }) =>
+      pdpb.LoadGlobalConfigResponse.create({
+        items: names.map((name) => ({
+          ...pdpb.GlobalConfigItem.create({ name }),
+          error: { type: pdpb.ErrorType.GLOBAL_CONFIG_NOT_FOUND, message: `no configuration ${name}` },
+        })),
+      }),
+    queryRegion: (stream) => serveQueries(driver, responder, stream),
+    regionHeartbeat: (stream) => serveHeartbeats(driver, responder, stream),
     tso: (stream) => serveTso(driver, stream, (header) => responder.checkCluster(header, stream.peer)),
   };
 }

@@ -1,7 +1,7 @@
 /** The pdpb.PD handlers for regions: heartbeats, lookups, splits, scattering and operators. */
 
 import { type Key, keyFromBytes, type RegionId, type StoreId } from '../../base/index.ts';
-import { type Handlers, type MessageStream, pdpb } from '../../base/rpc/index.ts';
+import { type MessageStream, pdpb } from '../../base/rpc/index.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { PdError } from '../protocol/messages.ts';
 import type { OperatorState } from '../schedule/operator.ts';
@@ -10,9 +10,7 @@ import { given } from './cluster-handlers.ts';
 import { downPeersToProto, instructionToProto, regionHeartbeatFromProto } from './convert-heartbeat.ts';
 import { errorToProto } from './errors.ts';
 import { peerToProto, rangeFromProto, regionFromProto, regionToProto } from './metapb.ts';
-import type { Responder } from './responder.ts';
-
-type PdHandlers = Handlers<typeof pdpb.PDDefinition>;
+import type { PdReplies, Responder } from './responder.ts';
 
 /** Instructions are dropped while this many are unsent on a stream. PD repeats them later. */
 const MAX_UNSENT_INSTRUCTIONS = 1024;
@@ -25,23 +23,12 @@ const OPERATOR_STATUS: Readonly<Record<OperatorState, pdpb.OperatorStatus>> = {
   replaced: pdpb.OperatorStatus.REPLACE,
 };
 
-export function regionHandlers(driver: PlacementDriver, responder: Responder): PdHandlers {
-  return { ...lookUpHandlers(driver, responder), ...changeHandlers(driver, responder) };
-}
-
-function lookUpHandlers(driver: PlacementDriver, responder: Responder): PdHandlers {
+export function lookUpHandlers(driver: PlacementDriver): PdReplies {
   return {
-    getRegion: responder.respond(pdpb.GetRegionResponse, ({ regionKey }: pdpb.GetRegionRequest) =>
-      found(driver.getRegion(keyFromBytes(regionKey))),
-    ),
-    getPrevRegion: responder.respond(pdpb.GetRegionResponse, ({ regionKey }: pdpb.GetRegionRequest) =>
-      found(driver.getPrevRegion(keyFromBytes(regionKey))),
-    ),
-    getRegionByID: responder.respond(pdpb.GetRegionResponse, ({ regionId }: pdpb.GetRegionByIDRequest) =>
-      found(driver.getRegionById(Number(regionId) as RegionId)),
-    ),
-    queryRegion: (stream) => serveQueries(driver, responder, stream),
-    scanRegions: responder.respond(pdpb.ScanRegionsResponse, (request: pdpb.ScanRegionsRequest) => {
+    getRegion: ({ regionKey }) => found(driver.getRegion(keyFromBytes(regionKey))),
+    getPrevRegion: ({ regionKey }) => found(driver.getPrevRegion(keyFromBytes(regionKey))),
+    getRegionByID: ({ regionId }) => found(driver.getRegionById(Number(regionId) as RegionId)),
+    scanRegions: (request) => {
       const range = rangeFromProto(request.startKey, request.endKey);
       const infos = driver.scanRegions(range, request.limit);
       return {
@@ -49,11 +36,11 @@ function lookUpHandlers(driver: PlacementDriver, responder: Responder): PdHandle
         leaders: infos.map(({ leader }) => (leader === undefined ? NO_PEER : peerToProto(leader))),
         regions: infos.map((info) => regionWithStatistics(driver, info)),
       };
-    }),
-    batchScanRegions: responder.respond(pdpb.BatchScanRegionsResponse, (request: pdpb.BatchScanRegionsRequest) => ({
+    },
+    batchScanRegions: (request) => ({
       regions: scanRanges(driver, request).map((info) => regionWithStatistics(driver, info)),
-    })),
-    getOperator: responder.respond(pdpb.GetOperatorResponse, ({ regionId }: pdpb.GetOperatorRequest) => {
+    }),
+    getOperator: ({ regionId }) => {
       const operator = driver.getOperator(Number(regionId) as RegionId);
       if (operator === undefined) throw new PdError('region-not-found', `region ${regionId} has no operator`);
       return {
@@ -62,14 +49,13 @@ function lookUpHandlers(driver: PlacementDriver, responder: Responder): PdHandle
         kind: Buffer.from(operator.kind),
         status: OPERATOR_STATUS[operator.state],
       };
-    }),
+    },
   };
 }
 
-function changeHandlers(driver: PlacementDriver, responder: Responder): PdHandlers {
+export function changeHandlers(driver: PlacementDriver): PdReplies {
   return {
-    regionHeartbeat: (stream) => serveHeartbeats(driver, responder, stream),
-    askBatchSplit: responder.respond(pdpb.AskBatchSplitResponse, async (request: pdpb.AskBatchSplitRequest) => {
+    askBatchSplit: async (request) => {
       const region = regionFromProto(given(request.region, 'the request has no region'));
       const ids = await driver.askBatchSplit(region, request.splitCount);
       return {
@@ -78,12 +64,12 @@ function changeHandlers(driver: PlacementDriver, responder: Responder): PdHandle
           newPeerIds: newPeerIds.map(BigInt),
         })),
       };
-    }),
-    reportBatchSplit: responder.respond(pdpb.ReportBatchSplitResponse, ({ regions }: pdpb.ReportBatchSplitRequest) => {
+    },
+    reportBatchSplit: ({ regions }) => {
       driver.reportBatchSplit(regions.map(regionFromProto));
       return {};
-    }),
-    scatterRegion: responder.respond(pdpb.ScatterRegionResponse, async (request: pdpb.ScatterRegionRequest) => {
+    },
+    scatterRegion: async (request) => {
       const ids = request.regionsId.length > 0 ? request.regionsId : [request.regionId];
       const regionIds = ids.map((id) => Number(id) as RegionId);
       const [only] = regionIds;
@@ -95,30 +81,30 @@ function changeHandlers(driver: PlacementDriver, responder: Responder): PdHandle
         finishedPercentage: BigInt(Math.round((100 * (ids.length - unfit.length)) / Math.max(1, ids.length))),
         failedRegionsId: unfit.map(BigInt),
       };
-    }),
-    splitRegions: responder.respond(pdpb.SplitRegionsResponse, async ({ splitKeys }: pdpb.SplitRegionsRequest) => {
+    },
+    splitRegions: async ({ splitKeys }) => {
       const { regionIds, isComplete } = await driver.splitRegions(splitKeys.map(keyFromBytes));
       return {
         regionsId: regionIds.map(BigInt),
         finishedPercentage: isComplete ? 100n : BigInt(Math.floor((99 * regionIds.length) / splitKeys.length)),
       };
-    }),
+    },
   };
 }
 
 /** Like TiKV's PD, counts a key that is already a boundary as unfinished, and returns only the new regions. */
-export function tikvOnlySplitHandlers(driver: PlacementDriver, responder: Responder): PdHandlers {
+export function tikvOnlySplitHandlers(driver: PlacementDriver): PdReplies {
   return {
-    splitRegions: responder.respond(pdpb.SplitRegionsResponse, async ({ splitKeys }: pdpb.SplitRegionsRequest) => {
+    splitRegions: async ({ splitKeys }) => {
       const keys = splitKeys.map(keyFromBytes).filter((key) => driver.getRegion(key)?.region.range.start !== key);
       const { regionIds } = await driver.splitRegions(keys);
       const finishedPercentage = BigInt(Math.floor((100 * regionIds.length) / Math.max(1, splitKeys.length)));
       return { regionsId: regionIds.map(BigInt), finishedPercentage };
-    }),
+    },
   };
 }
 
-function serveHeartbeats(
+export function serveHeartbeats(
   driver: PlacementDriver,
   responder: Responder,
   stream: MessageStream<pdpb.RegionHeartbeatRequest, pdpb.RegionHeartbeatResponse>,
@@ -136,7 +122,7 @@ function serveHeartbeats(
   stream.onClose(() => driver.dropListener(listener));
 }
 
-function serveQueries(
+export function serveQueries(
   driver: PlacementDriver,
   responder: Responder,
   stream: MessageStream<pdpb.QueryRegionRequest, pdpb.QueryRegionResponse>,

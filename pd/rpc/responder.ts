@@ -3,16 +3,19 @@
  * response header.
  */
 
-import { type IdentityGuard, type pdpb, RpcError, type UnaryCall } from '../../base/rpc/index.ts';
+import type { ValueOrPromise } from '../../base/index.ts';
+import { type Handlers, type IdentityGuard, pdpb, RpcError, type UnaryCall } from '../../base/rpc/index.ts';
 import { errorToProto } from './errors.ts';
+import type { PdMethod, PdRequest, PdResponse } from './pd-calls.ts';
 
 interface Request {
   readonly header?: pdpb.RequestHeader | undefined;
 }
 
-interface ResponseType<Response> {
-  create(fields: Record<never, never>): Response;
-}
+/** Unary handlers that return only the fields that they set, and may throw PdError. */
+export type PdReplies = {
+  readonly [M in PdMethod]?: (request: PdRequest<M>) => ValueOrPromise<Partial<PdResponse<M>>>;
+};
 
 export class Responder {
   readonly clusterId: bigint;
@@ -38,16 +41,23 @@ export class Responder {
     );
   }
 
-  /** Wraps `answer` in a handler that adds the response header, and that reports a thrown PdError in that header. */
-  respond<In extends Request, Out extends object>(
-    type: ResponseType<Out>,
-    answer: (request: In) => Promise<Partial<Out>> | Partial<Out>,
-  ): (request: In, call?: UnaryCall) => Promise<Out> {
+  /** Returns handlers that add the response header, and that report a thrown PdError in that header. */
+  handlersOf(replies: PdReplies): Handlers<typeof pdpb.PDDefinition> {
+    return Object.fromEntries(
+      Object.entries(replies).map(([method, reply]) => [method, this.#handler(method as PdMethod, reply)]),
+    );
+  }
+
+  #handler(
+    method: PdMethod,
+    reply: (request: never) => ValueOrPromise<object>,
+  ): (request: Request, call?: UnaryCall) => Promise<object> {
+    const type: { create(): object } = pdpb.PDDefinition.methods[method].responseType;
     return async (request, call) => {
       this.checkCluster(request.header, call?.peer);
-      const empty = type.create({});
+      const empty = type.create();
       try {
-        return { ...empty, ...(await answer(request)), header: this.header };
+        return { ...empty, ...(await reply(request as never)), header: this.header };
       } catch (error) {
         return { ...empty, header: { ...this.header, error: errorToProto(error) } };
       }

@@ -1,10 +1,8 @@
 /** The client of PD's GC state API, which reads and advances the GC safe points and sets barriers. */
 
 import type { Ts } from '../../base/index.ts';
-import { pdpb } from '../../base/rpc/index.ts';
 import type { GcState } from '../protocol/messages.ts';
-import { checkHeader } from './errors.ts';
-import { CALL_TIMEOUT_MS, type LeaderFinder } from './leader-finder.ts';
+import type { PdCall } from './pd-calls.ts';
 
 /**
  * Each method rejects with PdError like its counterpart in PdClient. The kind is 'unsupported' if PD does not have this
@@ -20,48 +18,31 @@ export interface SafePoints {
 }
 
 export class GcStates implements SafePoints {
-  readonly #leader: LeaderFinder;
-  readonly #header: pdpb.RequestHeader;
+  readonly #call: PdCall;
 
-  constructor(leader: LeaderFinder, header: pdpb.RequestHeader) {
-    this.#leader = leader;
-    this.#header = header;
+  constructor(call: PdCall) {
+    this.#call = call;
   }
 
   async state(): Promise<GcState> {
-    const gcState = await this.#state(true);
+    const { gcState } = await this.#call('getGCState', { excludeGcBarriers: true });
     return { gcSafePoint: (gcState?.gcSafePoint ?? 0n) as Ts, txnSafePoint: (gcState?.txnSafePoint ?? 0n) as Ts };
   }
 
   async barriers(): Promise<readonly string[]> {
-    return ((await this.#state(false))?.gcBarriers ?? []).map(({ barrierId }) => barrierId);
+    const { gcState } = await this.#call('getGCState', {});
+    return (gcState?.gcBarriers ?? []).map(({ barrierId }) => barrierId);
   }
 
   async advanceTxn(target: Ts): Promise<Ts> {
-    const request = pdpb.AdvanceTxnSafePointRequest.create({ header: this.#header, target });
-    const answer = await this.#leader.call((pd, options) => pd.advanceTxnSafePoint(request, options), CALL_TIMEOUT_MS);
-    checkHeader(answer.header);
-    return answer.newTxnSafePoint as Ts;
+    return (await this.#call('advanceTxnSafePoint', { target })).newTxnSafePoint as Ts;
   }
 
   async advanceGc(target: Ts): Promise<Ts> {
-    const request = pdpb.AdvanceGCSafePointRequest.create({ header: this.#header, target });
-    const answer = await this.#leader.call((pd, options) => pd.advanceGCSafePoint(request, options), CALL_TIMEOUT_MS);
-    checkHeader(answer.header);
-    return answer.newGcSafePoint as Ts;
+    return (await this.#call('advanceGCSafePoint', { target })).newGcSafePoint as Ts;
   }
 
   async setBarrier(barrierId: string, barrierTs: Ts, ttlSeconds: number): Promise<void> {
-    const fields = { header: this.#header, barrierId, barrierTs, ttlSeconds: BigInt(ttlSeconds) };
-    const request = pdpb.SetGCBarrierRequest.create(fields);
-    const answer = await this.#leader.call((pd, options) => pd.setGCBarrier(request, options), CALL_TIMEOUT_MS);
-    checkHeader(answer.header);
-  }
-
-  async #state(excludeGcBarriers: boolean): Promise<pdpb.GCState | undefined> {
-    const request = pdpb.GetGCStateRequest.create({ header: this.#header, excludeGcBarriers });
-    const answer = await this.#leader.call((pd, options) => pd.getGCState(request, options), CALL_TIMEOUT_MS);
-    checkHeader(answer.header);
-    return answer.gcState;
+    await this.#call('setGCBarrier', { barrierId, barrierTs, ttlSeconds: BigInt(ttlSeconds) });
   }
 }

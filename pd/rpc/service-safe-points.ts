@@ -8,8 +8,8 @@ import { keyFromBytes, MAX_TS, type Ts } from '../../base/index.ts';
 import { etcdserverpb, type pdpb } from '../../base/rpc/index.ts';
 import { GC_WORKER, SAVED_SAFE_POINT } from '../cluster/gc.ts';
 import { type GcState, PdError } from '../protocol/messages.ts';
-import { checkHeader } from './errors.ts';
 import { CALL_TIMEOUT_MS, type LeaderFinder } from './leader-finder.ts';
+import type { PdCall } from './pd-calls.ts';
 import type { SafePoints } from './safe-points.ts';
 
 /** The largest int64, which is the only TTL that PD accepts for `gc_worker`. */
@@ -24,11 +24,11 @@ interface Saved {
 
 export class ServiceSafePoints implements SafePoints {
   readonly #leader: LeaderFinder;
-  readonly #header: pdpb.RequestHeader;
+  readonly #call: PdCall;
 
-  constructor(leader: LeaderFinder, header: pdpb.RequestHeader) {
+  constructor(leader: LeaderFinder, call: PdCall) {
     this.#leader = leader;
-    this.#header = header;
+    this.#call = call;
   }
 
   async state(): Promise<GcState> {
@@ -43,10 +43,8 @@ export class ServiceSafePoints implements SafePoints {
 
   async advanceGc(target: Ts): Promise<Ts> {
     const { txnSafePoint } = await this.#saved();
-    const request = { header: this.#header, safePoint: target < txnSafePoint ? target : txnSafePoint };
-    const answer = await this.#leader.call((pd, options) => pd.updateGCSafePoint(request, options), CALL_TIMEOUT_MS);
-    checkHeader(answer.header);
-    return answer.newSafePoint as Ts;
+    const safePoint = target < txnSafePoint ? target : txnSafePoint;
+    return (await this.#call('updateGCSafePoint', { safePoint })).newSafePoint as Ts;
   }
 
   async setBarrier(name: string, ts: Ts, ttlSeconds: number): Promise<void> {
@@ -67,18 +65,11 @@ export class ServiceSafePoints implements SafePoints {
 
   /** Sets the safe point of a service, unless it is below the current minimum. A TTL of 0 removes the service. */
   async #serve(service: string, safePoint: Ts, TTL: bigint): Promise<pdpb.UpdateServiceGCSafePointResponse> {
-    const request = { header: this.#header, serviceId: Buffer.from(service), TTL, safePoint };
-    const call = this.#leader.call((pd, options) => pd.updateServiceGCSafePoint(request, options), CALL_TIMEOUT_MS);
-    const answer = await call;
-    checkHeader(answer.header);
-    return answer;
+    return await this.#call('updateServiceGCSafePoint', { serviceId: Buffer.from(service), TTL, safePoint });
   }
 
   async #gcSafePoint(): Promise<Ts> {
-    const request = { header: this.#header };
-    const answer = await this.#leader.call((pd, options) => pd.getGCSafePoint(request, options), CALL_TIMEOUT_MS);
-    checkHeader(answer.header);
-    return answer.safePoint as Ts;
+    return (await this.#call('getGCSafePoint', {})).safePoint as Ts;
   }
 
   async #saved(): Promise<Saved> {
