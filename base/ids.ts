@@ -69,3 +69,7 @@ export function bytesOfPairs(pairs: readonly KvPair[]): number {
   for (const { key, value } of pairs) bytes += key.length + value.length;
   return bytes;
 }
+
+export function maxOfTs(a: Ts, b: Ts): Ts {
+  return a > b ? a : b;
+}

@@ -35,7 +35,7 @@ export { readUvarint, uvarintLength, writeUvarint } from './codec/varint.ts';
 export { lowerBound, partitionPoint } from './collections/binary-search.ts';
 export { Heap } from './collections/heap.ts';
 export { LruCache } from './collections/lru-cache.ts';
-export { type ConfigSources, loadConfig } from './config.ts';
+export { loadConfig } from './config.ts';
 export { ConfigError } from './config-file.ts';
 export { counted } from './counted.ts';
 export { detachString } from './detach-string.ts';
@@ -63,14 +63,13 @@ export { type FileImage, MemoryDisk } from './env/memory-disk.ts';
 export { openFilesLimit } from './env/open-files.ts';
 export {
   type NewFile,
-  type OutsideFile,
   OutsideFileError,
   type OutsideFiles,
   type RandomAccessFile,
   type SourceFile,
 } from './env/outside-files.ts';
 export { pause, within } from './env/pauses.ts';
-export { PeriodicTask, type PeriodicTaskOptions } from './env/periodic-task.ts';
+export { PeriodicTask } from './env/periodic-task.ts';
 export type { ChildProcess, ParentLink, ProcessEnding, Processes } from './env/processes.ts';
 export { readDirectly, writeDirectly } from './env/real/direct-socket.ts';
 export { loadInstalled, programDirectory } from './env/real/installed-package.ts';
@@ -125,13 +124,14 @@ export {
   logicalOf,
   MAX_TS,
   MIN_KEY,
+  maxOfTs,
   NO_TS,
   physicalMsOf,
 } from './ids.ts';
-export { createLogger, type Logger, type LogLevel, type LogOptions } from './log.ts';
+export { createLogger, type Logger } from './log.ts';
 export { apportion } from './memory/apportion.ts';
 export { paceHeap } from './memory/heap-pacing.ts';
-export { MemoryBudget, type MemoryUse } from './memory/memory-budget.ts';
+export { MemoryBudget } from './memory/memory-budget.ts';
 export {
   defaultBudgetMb,
   type MemoryNeeds,
@@ -140,8 +140,8 @@ export {
   MIN_SERVER_BUDGET_MB,
   planMemory,
 } from './memory/memory-plan.ts';
-export { heapBytesFor, type MemoryShares, memoryShares } from './memory/memory-shares.ts';
-export { type Counter, type Gauge, type Histogram, Metrics, type MetricValue } from './metrics.ts';
+export { heapBytesFor, memoryShares } from './memory/memory-shares.ts';
+export { Metrics, type MetricValue } from './metrics.ts';
 export { Opened } from './opened.ts';
 export { readableLine } from './readable-log.ts';
 export { BatchSizer } from './scheduler/batch-sizer.ts';
@@ -174,17 +174,8 @@ export {
 export { type RecordOrder, SortedRuns } from './sort/sorted-runs.ts';
 export { closestName, isWithinEdits } from './spelling.ts';
 export { SPILL_BLOCK_BYTES, type SpillBlock, SpillFile, SpillReader } from './spill/spill-file.ts';
-export { type TemporaryFile, TemporaryFiles, type TemporaryFilesOptions } from './spill/temporary-files.ts';
+export { type TemporaryFile, TemporaryFiles } from './spill/temporary-files.ts';
 export { TextBuilder } from './text-builder.ts';
-export {
-  decodeTextFile,
-  lineAt,
-  NOT_UTF8,
-  TextFileDecoder,
-  TextFileError,
-  textFileBytes,
-  type UnicodeForm,
-  unicodeFormOf,
-} from './text-file.ts';
+export { decodeTextFile, lineAt, NOT_UTF8, TextFileDecoder, textFileBytes } from './text-file.ts';
 export { chain, isPromise, optional, type ValueOrPromise, withFinally } from './value-or-promise.ts';
 export { build, version } from './version.ts';

@@ -6,15 +6,11 @@ export type {
   AdminQuestion,
   HexRange,
   HotRegionAnswer,
-  HotStoreAnswer,
   PdAdmin,
   PlacementState,
   RegionAnswer,
   RuleChangeQuestion,
-  SafePointAnswer,
-  SchedulerAnswer,
   StoreAnswer,
-  StoreTroubleAnswer,
 } from './client/pd-admin.ts';
 export {
   askFeatures,
@@ -28,6 +24,7 @@ export type { PdClient } from './client/pd-client.ts';
 export type { RegionFigures, StoreBalance, StoreFigures, TikvPdFigures } from './client/tikv-figures.ts';
 export type { TimestampOracle } from './client/timestamp-oracle.ts';
 export { storeVersions, withFeatureVersion } from './cluster/features.ts';
+export { isJoint } from './cluster/region-info.ts';
 export { CATCH_UP_SHARE, SAVE_AHEAD_MS, TimestampState } from './cluster/tso.ts';
 export { type ClusterHealth, idsText, PD_CONDITIONS, quorumProblem } from './health/cluster-problems.ts';
 export { type Health, healthOf, type Problem, problem } from './health/conditions.ts';
@@ -57,24 +54,13 @@ export {
   type Region,
   type RegionEpoch,
   type StoreDescriptor,
-  type StoreState,
 } from './protocol/meta.ts';
 export type { Inventory, RecoveryOrders, ReplicaReport } from './protocol/recovery-orders.ts';
-export type { Loss, LostRegion, RecoveryRecord } from './protocol/recovery-record.ts';
-export {
-  findTrouble,
-  type ReplicaId,
-  STORE_TROUBLES,
-  type StoreTrouble,
-  type StoreTroubleKind,
-  worstFirst,
-} from './protocol/store-trouble.ts';
+export type { Loss, RecoveryRecord } from './protocol/recovery-record.ts';
+export type { ReplicaId, StoreTrouble, StoreTroubleKind } from './protocol/store-trouble.ts';
 export type { LossAnswer } from './recovery/recovery.ts';
-export { DEFAULT_SCHEDULE, SCHEDULERS, type ScheduleConfig } from './schedule/config.ts';
-export type { Reason } from './schedule/explain-region.ts';
-export type { OperatorRecord } from './schedule/operator-controller.ts';
+export type { ScheduleConfig } from './schedule/config.ts';
 export type { RuleGroupJson, RuleJson } from './schedule/rules/rule-json.ts';
-export { durationText, type Settings } from './schedule/settings.ts';
 export { STORE_CONDITIONS, type StoreCondition } from './schedule/store-condition.ts';
 export {
   type ColumnarNodeList,
@@ -82,7 +68,7 @@ export {
   withColumnarNode,
   withoutColumnarNode,
 } from './server/columnar-nodes.ts';
-export { LocalOracle, type LocalOracleOptions } from './server/local-oracle.ts';
+export { LocalOracle } from './server/local-oracle.ts';
 export { LocalPdClient } from './server/local-pd-client.ts';
-export { type InstructionListener, PlacementDriver, type PlacementDriverOptions } from './server/placement-driver.ts';
+export { PlacementDriver } from './server/placement-driver.ts';
 export { verifyStandaloneDirectory } from './server/verify-standalone.ts';

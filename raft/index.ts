@@ -10,7 +10,7 @@ export {
   decodeConfChange,
   encodeConfChange,
 } from './confchange/conf-change.ts';
-export type { Config, ReadOnlyOption } from './config.ts';
+export type { Config } from './config.ts';
 export { MemoryStorage } from './log/memory-storage.ts';
 export type { EntryId } from './log/raft-log.ts';
 export type { LogGap, Storage } from './log/storage.ts';
@@ -22,25 +22,18 @@ export {
   type Entry,
   type EntryType,
   entriesSize,
-  entrySize,
   type HardState,
+  isFromLeader,
   isLocalTarget,
-  LOCAL_APPEND_THREAD,
-  LOCAL_APPLY_THREAD,
   limitSize,
   type Message,
   type MessageType,
-  NONE,
-  newEntry,
   newMessage,
   type ReadState,
   type Snapshot,
-  type SoftState,
-  type StateType,
   type StepOutcome,
 } from './message.ts';
 export {
-  type AckedIndex,
   isVoter,
   type JointConfig,
   jointCommittedIndex,
@@ -48,9 +41,6 @@ export {
   jointVoteResult,
   majorityCommittedIndex,
   majorityVoteResult,
-  type VoteResult,
-  type VoterSet,
 } from './quorum/quorum.ts';
 export { RawNode, type Status } from './raw-node.ts';
 export type { Ready } from './ready.ts';
-export { Progress, type ProgressLimits, type ProgressState } from './tracker/progress.ts';

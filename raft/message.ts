@@ -256,3 +256,8 @@ export function isTransferContext(context: Uint8Array | undefined): boolean {
     CAMPAIGN_TRANSFER.every((byte, i) => context[i] === byte)
   );
 }
+
+/** Returns whether only a leader sends this message, so that it resets the election timer. */
+export function isFromLeader({ type }: Message): boolean {
+  return type === 'MsgHeartbeat' || type === 'MsgApp' || type === 'MsgSnap';
+}

@@ -24,7 +24,7 @@ import {
 import { type ChangeContext, changeMembership, type Membership, restoreMembership } from './confchange/membership.ts';
 import { type Config, completeConfig, type FullConfig } from './config.ts';
 import { Elections } from './elections.ts';
-import { type ConfChangeObstacle, type Trace } from './events.ts';
+import type { ConfChangeObstacle, Trace } from './events.ts';
 import { RaftLog } from './log/raft-log.ts';
 import {
   type ConfState,
@@ -33,6 +33,7 @@ import {
   entriesSize,
   type HardState,
   isEmptyHardState,
+  isFromLeader,
   type Message,
   NONE,
   newEntry,
@@ -181,9 +182,7 @@ export class Raft {
     const fromFuture = message.type === 'MsgPreVote' || (message.type === 'MsgPreVoteResp' && !message.reject);
     if (fromFuture) return true;
     this.#trace?.({ kind: 'higher-term', message });
-    const { type } = message;
-    const isFromLeader = type === 'MsgApp' || type === 'MsgHeartbeat' || type === 'MsgSnap';
-    this.becomeFollower(message.term, isFromLeader ? message.from : NONE);
+    this.becomeFollower(message.term, isFromLeader(message) ? message.from : NONE);
     return true;
   }
 

@@ -3,6 +3,7 @@
  * quorum to confirm the leadership. The result goes to the host or to the follower that asked. This is a component of
  * `Raft`, which owns the state.
  */
+import { keyFromBytes } from '../base/index.ts';
 import type { FullConfig } from './config.ts';
 import { MAX_PENDING_READS } from './limits.ts';
 import type { RaftLog } from './log/raft-log.ts';
@@ -28,10 +29,6 @@ interface PendingRead {
   /** The commit index when the request arrived. */
   readonly index: number;
   readonly confirmedBy: Map<number, boolean>;
-}
-
-function keyOf(context: Uint8Array): string {
-  return Buffer.from(context.buffer, context.byteOffset, context.byteLength).toString('latin1');
 }
 
 /** Returns the context of a MsgReadIndex or MsgReadIndexResp, which is the data of its only entry. */
@@ -92,7 +89,7 @@ export class Reads {
 
   #await(message: Message, context: Uint8Array): boolean {
     if (this.#pending.size >= MAX_PENDING_READS) return false;
-    const key = keyOf(context);
+    const key = keyFromBytes(context);
     if (this.#pending.has(key)) return true;
     const { id, log } = this.#node;
     this.#pending.set(key, { request: message, index: log.committed, confirmedBy: new Map([[id, true]]) });
@@ -111,7 +108,7 @@ export class Reads {
   /** Handles a heartbeat response, and releases the reads that a quorum has now confirmed. */
   confirmed({ from, context }: Message): void {
     if (this.#config.readOnlyOption !== 'safe' || context === undefined || context.length === 0) return;
-    const confirmed = this.#pending.get(keyOf(context));
+    const confirmed = this.#pending.get(keyFromBytes(context));
     if (confirmed === undefined || !this.#node.tracker.hasQuorum(confirmed.confirmedBy.set(from, true))) return;
     // The heartbeat was sent after the earlier reads had arrived, so it confirms them too.
     for (const [key, read] of this.#pending) {

@@ -1,20 +1,14 @@
 /** The public API of `tikv-lite`. */
 
-export { CachedEngine, type CachedEngineOptions } from './cache/cached-engine.ts';
+export { CachedEngine } from './cache/cached-engine.ts';
 export { TransactionalBulkWrite } from './client/bulk-write.ts';
 export { ChangeNotices, LOST_NOTICE_MS, notifiedTask } from './client/change-notices.ts';
-export { ClusterStorage, type ClusterStorageOptions, openClusterStorage } from './client/cluster-storage.ts';
-export {
-  type ClusterView,
-  clusterViewOf,
-  type RegionStatus,
-  type SplitResult,
-  type StoreStatus,
-} from './client/cluster-view.ts';
+export { ClusterStorage, openClusterStorage } from './client/cluster-storage.ts';
+export { type ClusterView, clusterViewOf, type RegionStatus, type StoreStatus } from './client/cluster-view.ts';
 export { GARBAGE_COLLECTION, type GcOptions } from './client/garbage-collector.ts';
 export { BATCH_BYTES, KeyListScanner, KeyQueue, MAX_BATCH_BYTES } from './client/key-list-scanner.ts';
 export { LocalDagStream } from './client/local-dag-stream.ts';
-export { LocalStorage, openStorage, type StorageOptions } from './client/local-storage.ts';
+export { LocalStorage, openStorage } from './client/local-storage.ts';
 export {
   decodeOrderRecord,
   isOrderRecord,
@@ -35,7 +29,6 @@ export {
   DeadlockError,
   type EarlierWrite,
   type GarbageCollection,
-  type LockAhead,
   type LockOptions,
   type LockResult,
   type LockWaitState,
@@ -44,7 +37,6 @@ export {
   type Prefetcher,
   type PreparedLocks,
   type PreparedTransactions,
-  type RangeLockOptions,
   type Reader,
   type ReadOptions,
   type ReplicaRead,
@@ -84,23 +76,15 @@ export {
   type CommittedChange,
   type FeedHoldUp,
   type FeedListener,
-  type FeedRequest,
   type FeedSubscription,
 } from './feed/change-feed.ts';
-export { crc32c } from './kv/crc32c.ts';
 export { endOf, type KeyTree, newKeyTree } from './kv/key-tree.ts';
-export type { KvEngine, KvEngineState, KvReader, KvSnapshot, WriteOperation, WriteOptions } from './kv/kv-engine.ts';
+export type { KvEngine, KvReader, WriteOperation, WriteOptions } from './kv/kv-engine.ts';
 export { MemoryEngine } from './kv/memory-engine.ts';
 export { LevelEngine, type LevelEngineOptions, openLevelEngine } from './leveldb/level-engine.ts';
-export type { RangeLock, RangeLockMode } from './mvcc/range-lock.ts';
+export type { RangeLock } from './mvcc/range-lock.ts';
 export { locksOfPage } from './mvcc/range-lock.ts';
-export {
-  MAX_SESSION_KIND,
-  nextStatement,
-  type StatementOrder,
-  sessionKindOf,
-  statementOf,
-} from './mvcc/statement-order.ts';
+export { MAX_SESSION_KIND, type StatementOrder, sessionKindOf, statementOf } from './mvcc/statement-order.ts';
 export { dumpSegment } from './raftstore/log/dump.ts';
 export {
   type Bootstrap,
@@ -108,8 +92,6 @@ export {
   claimDirectory,
   openStore,
   readStoreIdentity,
-  STORE_FORMAT_VERSION,
-  type StoreOptions,
 } from './raftstore/open-store.ts';
 export { regionRangeOf } from './raftstore/region-keys.ts';
 export {
@@ -119,38 +101,24 @@ export {
   type RegionErrorKind,
   type RegionKv,
   type RegionObserver,
-  type RegionReport,
   type RegionSplit,
 } from './raftstore/region-kv.ts';
-export {
-  DEFAULT_SPLIT_LIMITS,
-  SplitChecker,
-  type SplitCheckerOptions,
-  type SplitLimits,
-  type SplitRequests,
-} from './raftstore/split-checker.ts';
-export type { Store, StoreStatistics } from './raftstore/store.ts';
-export { StoreError, type StoreErrorKind } from './raftstore/store-error.ts';
-export type { OutgoingSnapshot, PeerSignal, RegionMessage, StoreTransport } from './raftstore/transport.ts';
+export { SplitChecker, type SplitLimits } from './raftstore/split-checker.ts';
+export type { Store } from './raftstore/store.ts';
+export { StoreError } from './raftstore/store-error.ts';
+export type { OutgoingSnapshot, RegionMessage, StoreTransport } from './raftstore/transport.ts';
 export { crc64 } from './raw/crc64.ts';
 export { localCompaction } from './server/compaction.ts';
 export { NODE_FILE, refuseForeignDirectory, refuseNodeDirectory } from './server/foreign-directory.ts';
-export {
-  type JoinOptions,
-  joinCluster,
-  joined,
-  retryUntilPdResponds,
-  type StoreIdentity,
-} from './server/join-cluster.ts';
-export { type LoneStore, type LoneStoreOptions, openLoneStore } from './server/lone-store.ts';
+export { retryUntilPdResponds } from './server/join-cluster.ts';
+export { type LoneStore, openLoneStore } from './server/lone-store.ts';
 export { copyInMemory, copyToDirectory } from './server/memory-copies.ts';
-export { MemoryStore, type MemoryStoreOptions } from './server/memory-store.ts';
-export { PdWorker, type PdWorkerOptions, type ReportedStore, type StoreUsage } from './server/pd-worker.ts';
+export { MemoryStore } from './server/memory-store.ts';
+export { PdWorker } from './server/pd-worker.ts';
 export { takeReplacement } from './server/replacement.ts';
 export type { FlowListener } from './server/store-flow.ts';
 export { measureStoreMemory, storeMemoryOptions } from './server/store-memory.ts';
-export { openStoreNode, type StoreNode, type StoreNodeOptions } from './server/store-node.ts';
-export type { DeadlockClient, DeadlockRequest, WaitForEdge } from './txn/deadlock-service.ts';
+export { openStoreNode, type StoreNode } from './server/store-node.ts';
 export {
   type KvService,
   type RegionArguments,
@@ -160,6 +128,4 @@ export {
   type StoreClient,
   StoreUnreachableError,
 } from './txn/kv-service.ts';
-export { type ClusterDeadlocks, RegionHost, type RegionHostOptions } from './txn/region-host.ts';
-export type { RegionService } from './txn/region-service.ts';
-export { type ServedStore, StoreKvService } from './txn/store-kv-service.ts';
+export { RegionHost } from './txn/region-host.ts';

@@ -52,10 +52,6 @@ export class ByteReader {
     return this.#view.getUint16(this.#take(2), true);
   }
 
-  u16be(): number {
-    return this.#view.getUint16(this.#take(2));
-  }
-
   u32le(): number {
     return this.#view.getUint32(this.#take(4), true);
   }
@@ -133,10 +129,6 @@ export class ByteReader {
   /** Reads a zigzag varint length and returns a view of that many bytes. */
   compactBytes(): Buffer {
     return this.bytes(Number(this.varint()));
-  }
-
-  compactBinaryString(): string {
-    return this.binaryString(Number(this.varint()));
   }
 
   /** Reads an unsigned varint length and returns a view of that many bytes. */

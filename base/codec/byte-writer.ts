@@ -66,13 +66,6 @@ export class ByteWriter {
     return this;
   }
 
-  u16be(value: number): this {
-    this.#reserve(2);
-    this.#view.setUint16(this.#length, value);
-    this.#length += 2;
-    return this;
-  }
-
   u32le(value: number): this {
     this.#reserve(4);
     this.#view.setUint32(this.#length, value, true);
@@ -161,10 +154,6 @@ export class ByteWriter {
   /** Writes the length as a zigzag varint, then the bytes. */
   compactBytes(value: Uint8Array): this {
     return this.varint(value.length).bytes(value);
-  }
-
-  compactBinaryString(value: string): this {
-    return this.varint(value.length).binaryString(value);
   }
 
   /** Writes the length as an unsigned varint, then the bytes. */

@@ -46,15 +46,12 @@ export {
 export type {
   CallHeaders,
   CallOptions,
-  Handler,
   Handlers,
   MessageStream,
   MessageType,
-  MethodDefinition,
   RequestOf,
   ResponseOf,
   ServiceClient,
-  ServiceDefinition,
   UnaryCall,
 } from './service.ts';
 export { pathOf } from './service.ts';

@@ -318,12 +318,12 @@ export class Recovery {
       const hasLed = known?.leader?.storeId === from.storeId && known.term === from.lastTerm;
       const loss = isOlder ? 'later-writes' : hasLed ? 'nothing' : 'last-writes';
       const { regionId, range } = region;
-      return { regionId, ...keysOf(range), storeId: from.storeId, lastIndex: from.lastIndex, loss };
+      return { regionId, ...hexKeysOf(range), storeId: from.storeId, lastIndex: from.lastIndex, loss };
     });
     const empty = gaps.map(
       ({ range }): LostRegion => ({
         regionId: null,
-        ...keysOf(range),
+        ...hexKeysOf(range),
         storeId: null,
         lastIndex: null,
         loss: 'everything',
@@ -372,7 +372,7 @@ export function storesText(storeIds: readonly number[]): string {
   return `${storeIds.length === 1 ? 'store' : 'stores'} ${storeIds.join(', ')}`;
 }
 
-function keysOf({ start, end }: KeyRange): { readonly startKey: string; readonly endKey: string } {
+export function hexKeysOf({ start, end }: KeyRange): { readonly startKey: string; readonly endKey: string } {
   const hex = (key: Key): string => Buffer.from(keyToBytes(key)).toString('hex').toUpperCase();
   return { startKey: hex(start), endKey: end === undefined ? '' : hex(end) };
 }

@@ -97,7 +97,7 @@ export function entryFromProto(entry: eraftpb.Entry): Entry {
 }
 
 /** Copies bytes, so that keeping them does not retain the whole network frame. */
-function ownBytes(bytes: Uint8Array): Uint8Array {
+export function ownBytes(bytes: Uint8Array): Uint8Array {
   return bytes.length === 0 ? NO_BYTES : new Uint8Array(bytes);
 }
 

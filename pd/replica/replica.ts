@@ -16,6 +16,7 @@ import {
   EMPTY_CONF_STATE,
   type Entry,
   type HardState,
+  isFromLeader,
   MemoryStorage,
   type Message,
   RawNode,
@@ -562,10 +563,6 @@ export class Replica {
   #changed(): void {
     for (const listener of this.#listeners) listener();
   }
-}
-
-function isFromLeader({ type }: Message): boolean {
-  return type === 'MsgHeartbeat' || type === 'MsgApp' || type === 'MsgSnap';
 }
 
 /** Logs Raft's events without the entries and snapshots in them. */

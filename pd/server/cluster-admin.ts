@@ -3,13 +3,7 @@
  * decisions.
  */
 
-import {
-  keyToBytes,
-  NEWEST_FEATURE_VERSION,
-  type ProcessVersion,
-  type RegionId,
-  type StoreId,
-} from '../../base/index.ts';
+import { NEWEST_FEATURE_VERSION, type ProcessVersion, type RegionId, type StoreId } from '../../base/index.ts';
 import type {
   AdminAnswer,
   AdminOperator,
@@ -31,6 +25,7 @@ import { faultsOf } from '../health/region-faults.ts';
 import { PdError } from '../protocol/messages.ts';
 import type { StoreDescriptor } from '../protocol/meta.ts';
 import type { Recovery } from '../recovery/recovery.ts';
+import { hexKeysOf } from '../recovery/recovery.ts';
 import type { ClusterView } from '../schedule/cluster-view.ts';
 import { SCHEDULERS, type ScheduleConfig, type SchedulerName } from '../schedule/config.ts';
 import { type Coordinator, LIMITS } from '../schedule/coordinator.ts';
@@ -334,12 +329,9 @@ function withItem<Item>(items: readonly Item[], item: Item, isIn: boolean): stri
 
 function regionAnswer(info: RegionInfo, view: ClusterView): RegionAnswer {
   const { region, leader, downPeers, pendingPeers, approximateBytes, approximateKeys } = info;
-  const { start, end } = region.range;
-  const hex = (key: typeof start): string => Buffer.from(keyToBytes(key)).toString('hex').toUpperCase();
   return {
     regionId: region.regionId,
-    startKey: hex(start),
-    endKey: end === undefined ? '' : hex(end),
+    ...hexKeysOf(region.range),
     epoch: region.epoch,
     leaderStoreId: leader?.storeId ?? null,
     peers: region.peers.map(({ peerId, storeId, role }) => {

@@ -8,7 +8,7 @@
  * would slow down writes more than the whole rest of the change feed does.
  */
 
-import { type KeyRange, MAX_TS, NO_TS, type RegionId, type Ts } from '../../base/index.ts';
+import { type KeyRange, MAX_TS, maxOfTs, NO_TS, type RegionId, type Ts } from '../../base/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
 import { lastKeyOf } from '../kv/sorted-batch.ts';
 import { tsFromHalves, tsHigh, tsLow } from '../mvcc/timestamp.ts';
@@ -141,8 +141,8 @@ export class RecentWrites {
    */
   keep(maxBytes: number): Omit<PersistedWrites, 'checkpoint'> | undefined {
     if (this.#entries.length > 0) this.#closeBlock();
-    const replacedTs = [...this.#replacedAt.values()].reduce(greater, NO_TS);
-    let wholeAbove = greater(greater(this.#beganAt, this.#droppedTs), replacedTs);
+    const replacedTs = [...this.#replacedAt.values()].reduce(maxOfTs, NO_TS);
+    let wholeAbove = maxOfTs(maxOfTs(this.#beganAt, this.#droppedTs), replacedTs);
     if (wholeAbove === MAX_TS) return undefined;
     let first = this.#blocks.length;
     for (let bytes = 0; first > 0; first--) {
@@ -150,12 +150,12 @@ export class RecentWrites {
       if (bytes > maxBytes) break;
     }
     const before = this.#blocks[first - 1];
-    if (before !== undefined) wholeAbove = greater(wholeAbove, tsFromHalves(before.high, before.low));
+    if (before !== undefined) wholeAbove = maxOfTs(wholeAbove, tsFromHalves(before.high, before.low));
     const { summary } = this.#spans;
     return {
       wholeAbove,
       entries: this.#blocks.slice(first).flatMap(({ entries }) => entries),
-      summary: { ...summary, wholeAbove: greater(summary.wholeAbove, replacedTs) },
+      summary: { ...summary, wholeAbove: maxOfTs(summary.wholeAbove, replacedTs) },
     };
   }
 
@@ -180,8 +180,4 @@ export class RecentWrites {
     const blocks = first < 0 ? [] : this.#blocks.slice(first);
     return [...blocks.flatMap(({ entries }) => entries), ...this.#entries];
   }
-}
-
-function greater(a: Ts, b: Ts): Ts {
-  return a > b ? a : b;
 }

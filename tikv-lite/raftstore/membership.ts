@@ -10,11 +10,8 @@
 
 import { assert, defined } from '../../base/index.ts';
 import type { PeerChange, PeerDescriptor, PeerRole, Region } from '../../pd/index.ts';
+import { isJoint } from '../../pd/index.ts';
 import type { ConfChangeSingle, ConfChangeType, ConfChangeV2, ConfState } from '../../raft/index.ts';
-
-export function isJoint(region: Region): boolean {
-  return region.peers.some(({ role }) => role === 'incoming-voter' || role === 'demoting-voter');
-}
 
 /** The members as raft's configuration. */
 export function confStateOf(region: Region): ConfState {

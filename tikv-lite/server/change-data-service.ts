@@ -7,11 +7,11 @@
 
 import { NO_TS, type RegionId, type Ts } from '../../base/index.ts';
 import { cdcpb, type GrpcServer, kvrpcpb, type MessageStream } from '../../base/rpc/index.ts';
+import { rangeFromProto } from '../../pd/rpc/index.ts';
 import type { FeedEvent, FeedStream, FeedSubscriber } from '../feed/region-feed.ts';
 import type { RegionFeeds } from '../feed/region-feeds.ts';
 import { userRangeOf } from '../raftstore/region-keys.ts';
 import type { PushedTransaction } from '../txn/pushed-transactions.ts';
-import { rangeOf } from './convert/basics.ts';
 import { messagesOf, type WireRegistration } from './convert/feed-events.ts';
 
 export interface ChangeDataServiceOptions {
@@ -110,7 +110,7 @@ class Conversation implements FeedSubscriber {
       requestId,
       regionId: region,
       epochVersion: Number(regionEpoch?.version ?? 0n),
-      range: userRangeOf(rangeOf(startKey, endKey)),
+      range: userRangeOf(rangeFromProto(startKey, endKey)),
       after: checkpointTs as Ts,
       withoutIndexes,
       aheadOfCommit,

@@ -53,14 +53,6 @@ export function regionRange(store: RegionsOfStore, context: RequestContext): Key
   return store.region(context.regionId)?.regionRange ?? { start: '' as Key };
 }
 
-/** The part of a range that lies in a region. */
-export function within(range: KeyRange, region: KeyRange): KeyRange {
-  const start = range.start > region.start ? range.start : region.start;
-  const { end } = range;
-  if (region.end === undefined || (end !== undefined && end < region.end)) return { start, end };
-  return { start, end: region.end };
-}
-
 /** Returns the cluster id in the context of a request, which TiKV's clients set, or 0. */
 export function clusterIdOf(request: object): bigint {
   return (request as { readonly context?: kvrpcpb.Context }).context?.clusterId ?? 0n;

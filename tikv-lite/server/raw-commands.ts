@@ -13,12 +13,13 @@ import {
   type Logger,
 } from '../../base/index.ts';
 import { kvrpcpb } from '../../base/rpc/index.ts';
+import { rangeFromProto } from '../../pd/rpc/index.ts';
 import { RawRegion } from '../raw/raw-region.ts';
 import type { RawApiVersion } from '../raw/raw-value.ts';
 import type { KvService } from '../txn/kv-service.ts';
 import { Latches } from '../txn/latches.ts';
 import { answerer, pairToProto } from './command-support.ts';
-import { contextFromProto, keysFromBytes, NO_BYTES, rangeOf } from './convert/basics.ts';
+import { contextFromProto, keysFromBytes, NO_BYTES } from './convert/basics.ts';
 
 export interface RawCommandOptions {
   readonly kv: KvService;
@@ -137,7 +138,7 @@ export function rawCommands({ kv, clock, api, logger }: RawCommandOptions) {
 
     rawDeleteRange: answering(kvrpcpb.RawDeleteRangeResponse, (request: kvrpcpb.RawDeleteRangeRequest) =>
       refusable(async () => {
-        await (await regionOf(request)).deleteRange(rangeOf(request.startKey, request.endKey));
+        await (await regionOf(request)).deleteRange(rangeFromProto(request.startKey, request.endKey));
         return { error: '' };
       }, withError),
     ),
@@ -183,7 +184,7 @@ export function rawCommands({ kv, clock, api, logger }: RawCommandOptions) {
           let totalKvs = 0;
           let totalBytes = 0;
           for (const { startKey, endKey } of request.ranges) {
-            const sum = await region.sum(rangeOf(startKey, endKey));
+            const sum = await region.sum(rangeFromProto(startKey, endKey));
             checksum ^= sum.checksum;
             totalKvs += sum.keys;
             totalBytes += sum.bytes;
@@ -200,7 +201,7 @@ const withError = (error: string): { readonly error: string } => ({ error });
 
 /** A reversed scan begins below its start key and ends with its end key. */
 function scanned(startKey: Uint8Array, endKey: Uint8Array, reverse: boolean): KeyRange {
-  return reverse ? rangeOf(endKey, startKey) : rangeOf(startKey, endKey);
+  return reverse ? rangeFromProto(endKey, startKey) : rangeFromProto(startKey, endKey);
 }
 
 function toProto(pairs: readonly KvPair[], isKeyOnly: boolean): kvrpcpb.KvPair[] {

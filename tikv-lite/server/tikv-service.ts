@@ -28,7 +28,8 @@ import {
   type UnaryCall,
 } from '../../base/rpc/index.ts';
 import type { PdClient, Region } from '../../pd/index.ts';
-import { regionToProto } from '../../pd/rpc/index.ts';
+import { rangeFromProto, regionToProto } from '../../pd/rpc/index.ts';
+import { clip } from '../kv/key-tree.ts';
 import { rawRange } from '../kv/raw-keys.ts';
 import { regionKeyOf } from '../raftstore/region-keys.ts';
 import type { RegionAdmin } from '../raftstore/region-kv.ts';
@@ -38,8 +39,8 @@ import { confirmLeaderClaims } from '../txn/leader-check.ts';
 import type { LockWait } from '../txn/lock-waits.ts';
 import type { SafeTimestamps } from '../txn/safe-timestamps.ts';
 import { type CommandTable, serveBatchCommands } from './batch-commands.ts';
-import { answerer, clusterIdOf, type RegionsOfStore, within } from './command-support.ts';
-import { contextFromProto, NO_BYTES, rangeOf } from './convert/basics.ts';
+import { answerer, clusterIdOf, type RegionsOfStore } from './command-support.ts';
+import { contextFromProto, NO_BYTES } from './convert/basics.ts';
 import { claimFromProto } from './convert/leader-claim.ts';
 import { FORWARDED_HOST_HEADER, Forwarder } from './forwarding.ts';
 import { addDeadlockService, type DeadlockHandler, waitToProto } from './grpc-deadlock-client.ts';
@@ -193,7 +194,7 @@ function storeMethods(
     }),
 
     async unsafeDestroyRange(request) {
-      const range = rangeOf(request.startKey, request.endKey);
+      const range = rangeFromProto(request.startKey, request.endKey);
       try {
         for (const region of store.regions) if (region.isLeader) await destroyWithin(kv, region, range);
         return { error: '' };
@@ -216,7 +217,7 @@ function storeMethods(
       return { regions: agreed.map(BigInt), ts, hasStaleReads };
     },
     getStoreSafeTS({ keyRange }) {
-      const range = rangeOf(keyRange?.startKey ?? NO_BYTES, keyRange?.endKey ?? NO_BYTES);
+      const range = rangeFromProto(keyRange?.startKey ?? NO_BYTES, keyRange?.endKey ?? NO_BYTES);
       safe.noteStaleRead();
       return { safeTs: safe.least(store.regions, range) };
     },
@@ -241,9 +242,9 @@ function splitKeysOf({ splitKeys, splitKey, isRawKv }: kvrpcpb.SplitRegionReques
 
 /** Destroys the part of the range that the region holds. */
 async function destroyWithin(kv: KvService, region: RegionAdmin, range: KeyRange): Promise<void> {
-  const raw = within(range, region.region.range);
+  const raw = clip(range, region.region.range);
   if (!isEmpty(raw)) await region.destroyRange(rawRange(raw));
-  const part = within(range, region.regionRange);
+  const part = clip(range, region.regionRange);
   const context = { regionId: region.regionId, epoch: region.epoch, peer: region.peer };
   if (!isEmpty(part)) await kv.handle(context, 'destroyRange', [part]);
 }

@@ -14,21 +14,15 @@ import {
   type Ts,
 } from '../../base/index.ts';
 import { coprocessor, kvrpcpb } from '../../base/rpc/index.ts';
+import { rangeFromProto } from '../../pd/rpc/index.ts';
 import { replyToProto, requestFromProto } from '../coprocessor/wire/messages.ts';
+import { clip } from '../kv/key-tree.ts';
 import type { LockInfo } from '../mvcc/lock.ts';
 import { LockedRead, readTsOf } from '../mvcc/read.ts';
 import type { KvService, RequestContext } from '../txn/kv-service.ts';
 import type { Done } from '../txn/region-service.ts';
-import {
-  answerer,
-  locked,
-  lockedPair,
-  pairToProto,
-  type RegionsOfStore,
-  regionRange,
-  within,
-} from './command-support.ts';
-import { atMostUint32, bypassOf, contextFromProto, keysFromBytes, NO_BYTES, rangeOf } from './convert/basics.ts';
+import { answerer, locked, lockedPair, pairToProto, type RegionsOfStore, regionRange } from './command-support.ts';
+import { atMostUint32, bypassOf, contextFromProto, keysFromBytes, NO_BYTES } from './convert/basics.ts';
 import { ingestFromProto } from './convert/ingest.ts';
 import { keyErrorToProto, lockInfoToProto } from './convert/key-error.ts';
 import { flushFromProto, prewriteFromProto } from './convert/prewrite.ts';
@@ -257,7 +251,7 @@ export function txnCommands({ kv, store, logger }: TxnCommandParts) {
 
     scanLock: answering(kvrpcpb.ScanLockResponse, async (request: kvrpcpb.ScanLockRequest) => {
       const context = contextFromProto(request.context);
-      const range = within(rangeOf(request.startKey, request.endKey), regionRange(store, context));
+      const range = clip(rangeFromProto(request.startKey, request.endKey), regionRange(store, context));
       const limit = request.limit === 0 ? Number.POSITIVE_INFINITY : request.limit;
       const of = request.startVersion === 0n ? undefined : (request.startVersion as Ts);
       const locks = await kv.handle(context, 'scanLocks', [range, limit, request.maxVersion as Ts, of]);
@@ -265,7 +259,7 @@ export function txnCommands({ kv, store, logger }: TxnCommandParts) {
     }),
 
     deleteRange: answering(kvrpcpb.DeleteRangeResponse, async (request: kvrpcpb.DeleteRangeRequest) => {
-      const range = rangeOf(request.startKey, request.endKey);
+      const range = rangeFromProto(request.startKey, request.endKey);
       if (!request.notifyOnly) await kv.handle(contextFromProto(request.context), 'destroyRange', [range]);
       return { error: '' };
     }),

@@ -5,7 +5,7 @@
  * conflicts itself, which TiKV calls amending the lock.
  */
 
-import { type Key, NO_TS, type Ts } from '../../../base/index.ts';
+import { type Key, maxOfTs, NO_TS, type Ts } from '../../../base/index.ts';
 import { Changes } from '../changes.ts';
 import type { KeyError } from '../key-error.ts';
 import { type Lock, lockInfo, pessimisticLockOf, usesAsyncCommit } from '../lock.ts';
@@ -84,7 +84,7 @@ function reacquire(
   if (request.shouldNotExist === true && exists) return { kind: 'failed', error: { kind: 'already-exist', key } };
   let held = lock;
   if (forUpdateTs > lock.forUpdateTs) {
-    held = { ...lock, forUpdateTs, minCommitTs: maxOf(lock.minCommitTs, request.minCommitTs ?? NO_TS) };
+    held = { ...lock, forUpdateTs, minCommitTs: maxOfTs(lock.minCommitTs, request.minCommitTs ?? NO_TS) };
     changes.putLock(key, held);
   }
   return {
@@ -191,12 +191,8 @@ export function txnHeartBeat(reader: MvccReader, request: TxnHeartBeatRequest): 
   const changes = new Changes();
   const ttlMs = Math.max(lock.ttlMs, request.adviseTtlMs);
   const mayRaise = lock.generation > 0 && !usesAsyncCommit(lock);
-  const minCommitTs = mayRaise ? maxOf(lock.minCommitTs, request.minCommitTs ?? NO_TS) : lock.minCommitTs;
+  const minCommitTs = mayRaise ? maxOfTs(lock.minCommitTs, request.minCommitTs ?? NO_TS) : lock.minCommitTs;
   if (ttlMs !== lock.ttlMs || minCommitTs !== lock.minCommitTs)
     changes.putLock(primary, reader.wholeLock(primary, { ...lock, ttlMs, minCommitTs }));
   return { kind: 'ok', ttlMs, changes };
-}
-
-function maxOf(a: Ts, b: Ts): Ts {
-  return a > b ? a : b;
 }

@@ -11,7 +11,7 @@
  * Rollback records have keys of their own, so TiKV's rules for gc_fence and overlapped rollbacks reduce to one lookup.
  */
 
-import { assertNever, type Key, NO_TS, type Ts } from '../../../base/index.ts';
+import { assertNever, type Key, maxOfTs, NO_TS, type Ts } from '../../../base/index.ts';
 import { Changes } from '../changes.ts';
 import { isIndexKey } from '../index-keys.ts';
 import type { KeyError, WriteConflictReason } from '../key-error.ts';
@@ -413,8 +413,8 @@ class Prewrite {
       startTs: request.startTs,
       ttlMs: Math.max(request.lockTtlMs, own?.ttlMs ?? 0),
       value: mutation.op === 'put' || mutation.op === 'insert' ? mutation.value : undefined,
-      forUpdateTs: maxOf(request.forUpdateTs, own?.forUpdateTs ?? NO_TS),
-      minCommitTs: maxOf(maxOf(promised, request.minCommitTs), own?.minCommitTs ?? this.#aboveNewest(outcome)),
+      forUpdateTs: maxOfTs(request.forUpdateTs, own?.forUpdateTs ?? NO_TS),
+      minCommitTs: maxOfTs(maxOfTs(promised, request.minCommitTs), own?.minCommitTs ?? this.#aboveNewest(outcome)),
       txnSize: request.txnSize,
       generation: request.generation ?? 0,
       secondaries: request.secondaries === undefined ? undefined : isPrimary ? request.secondaries : [],
@@ -525,8 +525,4 @@ function endOfAlike(checked: readonly Writable[], from: number): number {
   let end = from + 1;
   while (end < checked.length && checked[end]!.own === own && checked[end]!.newest === newest) end++;
   return end;
-}
-
-function maxOf(a: Ts, b: Ts): Ts {
-  return a > b ? a : b;
 }

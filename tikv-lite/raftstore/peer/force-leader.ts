@@ -9,8 +9,8 @@
 
 import type { StoreId } from '../../../base/index.ts';
 import type { PeerChange, PeerDescriptor, Region } from '../../../pd/index.ts';
+import { isJoint } from '../../../pd/index.ts';
 import type { RawNode } from '../../../raft/index.ts';
-import { isJoint } from '../membership.ts';
 
 export interface ForceLeaderReplica {
   readonly peer: PeerDescriptor;

@@ -6,9 +6,9 @@
 
 import type { PeerId } from '../../../base/index.ts';
 import type { Region } from '../../../pd/index.ts';
+import { isJoint } from '../../../pd/index.ts';
 import type { RawNode } from '../../../raft/index.ts';
 import { HEARTBEAT_TICKS, HIBERNATE_TICKS, LEADERLESS_TICKS } from '../limits.ts';
-import { isJoint } from '../membership.ts';
 
 /** The replica state, other than Raft's, that the decision depends on. */
 export interface Sleeper {

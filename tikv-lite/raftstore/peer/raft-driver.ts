@@ -6,6 +6,7 @@
 
 import type { PeerId, StoreId } from '../../../base/index.ts';
 import type { EntryId, HardState, Message, RawNode, Ready } from '../../../raft/index.ts';
+import { isFromLeader } from '../../../raft/index.ts';
 import { ALIVE_MS, ELECTION_TICKS, LEASE_MS, UNFIT_ELECTION_TICKS } from '../limits.ts';
 import type { RegionObserver, RegionReplica } from '../region-kv.ts';
 import { StoreError } from '../store-error.ts';
@@ -15,7 +16,7 @@ import { LEASE_ROUND, type LeaderLease } from './leader-lease.ts';
 import type { PeerRegion } from './peer-region.ts';
 import type { PeerSleep } from './peer-sleep.ts';
 import type { PeerStatistics } from './peer-statistics.ts';
-import { bringsEntries, isFromLeader, isHeartbeat } from './raft-messages.ts';
+import { bringsEntries, isHeartbeat } from './raft-messages.ts';
 import type { ReadIndex, ReadingReplica } from './read-index.ts';
 
 export interface DrivenReplica extends RegionReplica {

@@ -13,8 +13,3 @@ export function bringsEntries({ type }: Message): boolean {
 export function isHeartbeat({ type }: Message): boolean {
   return type === 'MsgHeartbeat' || type === 'MsgHeartbeatResp';
 }
-
-/** Returns whether only a leader sends this message, so that it resets the election timer. */
-export function isFromLeader({ type }: Message): boolean {
-  return type === 'MsgHeartbeat' || type === 'MsgApp' || type === 'MsgSnap';
-}

@@ -11,7 +11,7 @@
  * waiting for a higher index than necessary is still correct.
  */
 
-import { MAX_TS, NO_TS, reportIfBug, type Ts } from '../../../base/index.ts';
+import { keyFromBytes, MAX_TS, NO_TS, reportIfBug, type Ts } from '../../../base/index.ts';
 import { type Message, newMessage, type RawNode } from '../../../raft/index.ts';
 import type { KvReader } from '../../kv/kv-engine.ts';
 import type { Admission } from '../admission.ts';
@@ -71,10 +71,6 @@ interface Round {
   readonly readTs: Ts;
   readonly reads: readonly WaitingRead[];
   askedAtMs: number;
-}
-
-function keyOf(context: Uint8Array): string {
-  return Buffer.from(context.buffer, context.byteOffset, context.byteLength).toString('latin1');
 }
 
 /** Returns the read timestamp in a request context, or NO_TS. */
@@ -159,7 +155,7 @@ export class ReadIndex<R extends ReadingReplica> {
     for (const read of reads) if (read.readTs > readTs) readTs = read.readTs;
     const context = this.#newContext(readTs);
     const round: Round = { context, readTs, reads, askedAtMs: 0 };
-    this.#rounds.set(keyOf(context), round);
+    this.#rounds.set(keyFromBytes(context), round);
     this.#ask(round);
   }
 
@@ -232,7 +228,7 @@ export class ReadIndex<R extends ReadingReplica> {
 
   /** Handles the read index for one of this replica's requests. */
   confirmed(context: Uint8Array, index: number): void {
-    const key = keyOf(context);
+    const key = keyFromBytes(context);
     const round = this.#rounds.get(key);
     if (round === undefined) return;
     this.#rounds.delete(key);

@@ -1,17 +1,12 @@
 /** Protobuf conversions for what every command carries: the request context, keys and timestamps. */
 
-import { type Key, type KeyRange, keyFromBytes, type RegionId, type Ts } from '../../../base/index.ts';
+import { type Key, keyFromBytes, type RegionId, type Ts } from '../../../base/index.ts';
 import type { kvrpcpb } from '../../../base/rpc/index.ts';
 import { epochFromProto, epochToProto, peerOrNone, peerToProto } from '../../../pd/rpc/index.ts';
 import type { RequestContext } from '../../txn/kv-service.ts';
 
 export const NO_BYTES = new Uint8Array(0);
 const NO_IDS: readonly bigint[] = [];
-
-/** Copies bytes that are retained, so that they do not pin their network frame. */
-export function ownBytes(bytes: Uint8Array): Uint8Array {
-  return bytes.length === 0 ? NO_BYTES : new Uint8Array(bytes);
-}
 
 export function keysFromBytes(keys: readonly Uint8Array[]): Key[] {
   return keys.map(keyFromBytes);
@@ -27,11 +22,6 @@ export function atMostUint32(value: bigint): number {
 /** The inverse of `atMostUint32` for a TTL. TiKV adds it to a time in 64 bits, so it must stay below 2^64 - 1. */
 export function ttlToProto(ttlMs: number): bigint {
   return BigInt(ttlMs) === MAX_UINT32 ? 2n ** 62n : BigInt(ttlMs);
-}
-
-/** A range as requests carry it: an empty end is the end of the key space. */
-export function rangeOf(start: Uint8Array, end: Uint8Array): KeyRange {
-  return { start: keyFromBytes(start), end: end.length === 0 ? undefined : keyFromBytes(end) };
 }
 
 export function contextFromProto(context: kvrpcpb.Context | undefined): RequestContext {

@@ -2,11 +2,12 @@
 
 import { keyFromBytes, keyToBytes, type Ts } from '../../../base/index.ts';
 import { kvrpcpb } from '../../../base/rpc/index.ts';
+import { ownBytes } from '../../../pd/rpc/index.ts';
 import type { FlushRequest } from '../../mvcc/commands/flush.ts';
 import type { Mutation, PessimisticAction, PrewriteRequest } from '../../mvcc/commands/prewrite.ts';
 import type { MutationOp } from '../../mvcc/lock.ts';
 import type { RequestContext } from '../../txn/kv-service.ts';
-import { atMostUint32, contextToProto, keysFromBytes, NO_BYTES, ownBytes, ttlToProto } from './basics.ts';
+import { atMostUint32, contextToProto, keysFromBytes, NO_BYTES, ttlToProto } from './basics.ts';
 import { rangeReadFromProto, rangeReadToProto } from './range-locks.ts';
 
 const OPS: Readonly<Record<MutationOp, kvrpcpb.Op>> = {

@@ -2,6 +2,7 @@
 
 import { type KeyRange, keyFromBytes, keyToBytes, type Ts } from '../../../base/index.ts';
 import type { kvrpcpb } from '../../../base/rpc/index.ts';
+import { rangeFromProto } from '../../../pd/rpc/index.ts';
 import { RANGE_LOCK_MODES, type RangeLockMode, type RangeRead } from '../../mvcc/range-lock.ts';
 import type { RequestContext } from '../../txn/kv-service.ts';
 import { MAX_WAIT_MS } from '../../txn/lock-waits.ts';
@@ -11,7 +12,7 @@ import type {
   ReleaseRangesRequest,
   ReserveCommitRequest,
 } from '../../txn/region-service.ts';
-import { contextToProto, keysFromBytes, NO_BYTES, rangeOf } from './basics.ts';
+import { contextToProto, keysFromBytes, NO_BYTES } from './basics.ts';
 
 function bounds({ start, end }: KeyRange): kvrpcpb.KeyRange {
   return { startKey: keyToBytes(start), endKey: end === undefined ? NO_BYTES : keyToBytes(end) };
@@ -31,7 +32,7 @@ export function rangeReadToProto({ range, sinceTs }: RangeRead): kvrpcpb.RangeRe
 }
 
 export function rangeReadFromProto({ startKey, endKey, sinceTs }: kvrpcpb.RangeRead): RangeRead {
-  return { range: rangeOf(startKey, endKey), sinceTs: sinceTs as Ts };
+  return { range: rangeFromProto(startKey, endKey), sinceTs: sinceTs as Ts };
 }
 
 export function lockRangesToProto(
@@ -58,7 +59,7 @@ export function lockRangesFromProto(request: kvrpcpb.LockRangesRequest): RangeLo
   return {
     startTs: request.startVersion as Ts,
     locks: request.locks.map(({ startKey, endKey, mode }) => ({
-      range: rangeOf(startKey, endKey),
+      range: rangeFromProto(startKey, endKey),
       mode: modeFromProto(mode),
     })),
     intents: keysFromBytes(request.intents),
@@ -99,7 +100,7 @@ export function releaseRangesFromProto(request: kvrpcpb.ReleaseRangesRequest): R
   return {
     startTs: request.startVersion as Ts,
     commitTs: request.commitVersion as Ts,
-    range: rangeOf(request.startKey, request.endKey),
+    range: rangeFromProto(request.startKey, request.endKey),
     expires: true,
   };
 }
