@@ -4,12 +4,13 @@
  */
 
 import { AssertionError, ClosedError } from './assert.ts';
+import { LruCache } from './collections/lru-cache.ts';
 
 export const RECOVERED_BUG = 'recovered from an internal error; please report it';
-/** Each message is reported once. Beyond this number, they are forgotten and may be reported again. */
+/** Each message is reported once. Beyond this number, the least recent is forgotten and may be reported again. */
 const MAX_REMEMBERED = 100;
 
-const reported = new Set<string>();
+const reported = new LruCache<string, true>(MAX_REMEMBERED);
 let report = (error: Error): void =>
   process.emitWarning(`Shoal ${RECOVERED_BUG}: ${error.stack}`, { code: 'SHOAL_BUG' });
 
@@ -27,9 +28,8 @@ export function isBug(error: unknown): error is Error {
 
 /** Call it with an error that is otherwise ignored. */
 export function reportIfBug(error: unknown): undefined {
-  if (!isBug(error) || reported.has(error.message)) return;
-  if (reported.size >= MAX_REMEMBERED) reported.clear();
-  reported.add(error.message);
+  if (!isBug(error) || reported.get(error.message) === true) return;
+  reported.set(error.message, true);
   report(error);
 }
 

@@ -4,7 +4,7 @@
  * region has a quorum without it. The old store then becomes a tombstone, and its replicas are rebuilt.
  */
 
-import type { StoreId } from '../../base/index.ts';
+import { LruCache, type StoreId } from '../../base/index.ts';
 import { isFutureVoter } from '../cluster/region-info.ts';
 import { PdError } from '../protocol/messages.ts';
 import type { StoreDescriptor } from '../protocol/meta.ts';
@@ -15,7 +15,7 @@ import { isSilent } from './store-condition.ts';
 /** Allows for a heartbeat of the former store that was in flight when the new store first registered. */
 const UNDERWAY_MS = 1000;
 const SHOWN_REGIONS = 3;
-/** The maximum number of waiting stores. If it is reached, all waits restart. */
+/** The maximum number of waiting stores. Beyond it, the wait of the least recently seen store restarts. */
 const MAX_CLAIMS = 1000;
 
 interface Claim {
@@ -26,14 +26,13 @@ interface Claim {
 
 /** Tracks the stores that wait to register at the address of another store. */
 export class AddressClaims {
-  readonly #claims = new Map<StoreId, Claim>();
+  readonly #claims = new LruCache<StoreId, Claim>(MAX_CLAIMS);
 
   /**
    * Throws PdError 'unavailable' while it is too early to know whether the former store has left the address, and
    * 'invalid-value' if it is running there, or if a new store would replace it although it is needed for a quorum.
    */
   check(view: ClusterView, former: StoreDescriptor, { storeId, address }: StoreDescriptor): void {
-    if (this.#claims.size >= MAX_CLAIMS) this.#claims.clear();
     const earlier = this.#claims.get(storeId);
     const claim = earlier?.address === address ? earlier : { address, sinceMs: view.nowMs };
     this.#claims.set(storeId, claim);

@@ -4,7 +4,7 @@
  * changes, so the cache needs no invalidation. The oldest entries are evicted when it is full.
  */
 
-import type { Key, KeyRange, Ts, ValueOrPromise } from '../../base/index.ts';
+import { type Key, type KeyRange, LruCache, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import type { EntryLayout } from '../../engine/index.ts';
 import { isSingleKey, rangeContains } from '../kv/key-tree.ts';
 import type { ReadTs, ScanPage } from '../mvcc/read.ts';
@@ -18,6 +18,7 @@ import type { Prefetcher } from './storage.ts';
 /** The limit for the pages, and also for the values. One call of `ranges` fills at most half of it. */
 const MAX_BYTES = 2 << 20;
 const ENTRY_OVERHEAD_BYTES = 96;
+const BY_BYTES = { weigh: ({ bytes }: { readonly bytes: number }): number => bytes };
 
 export interface PrefetchSource {
   readonly context: ClientContext;
@@ -28,29 +29,9 @@ export interface PrefetchSource {
   until<T>(work: ValueOrPromise<T>): ValueOrPromise<T>;
 }
 
-class FifoCache<T extends { readonly bytes: number }> {
-  readonly #entries = new Map<Key, T>();
-  #bytes = 0;
-
-  get(key: Key): T | undefined {
-    return this.#entries.get(key);
-  }
-
-  set(key: Key, entry: T): void {
-    this.#delete(key);
-    this.#entries.set(key, entry);
-    this.#bytes += entry.bytes;
-    if (this.#bytes <= MAX_BYTES) return;
-    for (const oldest of this.#entries.keys()) {
-      this.#delete(oldest);
-      if (this.#bytes <= MAX_BYTES) break;
-    }
-  }
-
-  #delete(key: Key): void {
-    this.#bytes -= this.#entries.get(key)?.bytes ?? 0;
-    this.#entries.delete(key);
-  }
+/** An entry is usually read once, so reads go through `entries` and do not count as a use. */
+function newCache<T extends { readonly bytes: number }>(): LruCache<Key, T> {
+  return new LruCache<Key, T>(MAX_BYTES, BY_BYTES);
 }
 
 interface CachedPage {
@@ -62,8 +43,8 @@ interface CachedPage {
 
 export class PrefetchedReads implements Prefetcher {
   readonly #source: PrefetchSource;
-  readonly #values = new FifoCache<{ readonly value: Uint8Array | undefined; readonly bytes: number }>();
-  readonly #pages = new FifoCache<CachedPage>();
+  readonly #values = newCache<{ readonly value: Uint8Array | undefined; readonly bytes: number }>();
+  readonly #pages = newCache<CachedPage>();
 
   constructor(source: PrefetchSource) {
     this.#source = source;
@@ -75,12 +56,12 @@ export class PrefetchedReads implements Prefetcher {
 
   /** Returns undefined if the key is not cached. */
   value(key: Key): { readonly value: Uint8Array | undefined } | undefined {
-    return this.#values.get(key);
+    return this.#values.entries.get(key);
   }
 
   /** Returns the first page of exactly this range, if it is cached. */
   page({ start, end }: KeyRange, reverse: boolean): ScanPage | undefined {
-    const cached = this.#pages.get(start);
+    const cached = this.#pages.entries.get(start);
     return cached !== undefined && cached.end === end && cached.reverse === reverse ? cached.page : undefined;
   }
 
@@ -91,7 +72,8 @@ export class PrefetchedReads implements Prefetcher {
   }
 
   #remember(key: Key, value: Uint8Array | undefined): void {
-    this.#values.set(key, { value, bytes: ENTRY_OVERHEAD_BYTES + key.length + (value?.length ?? 0) });
+    const bytes = ENTRY_OVERHEAD_BYTES + key.length + (value?.length ?? 0);
+    if (bytes <= MAX_BYTES) this.#values.set(key, { value, bytes });
   }
 
   lookUp(
@@ -126,7 +108,7 @@ export class PrefetchedReads implements Prefetcher {
       let bytes = ENTRY_OVERHEAD_BYTES + 2 * range.start.length;
       for (const { key, value } of page.pairs) bytes += ENTRY_OVERHEAD_BYTES + key.length + value.length;
       total += bytes;
-      if (page.pairs.length > 0 || page.rest === undefined)
+      if (bytes <= MAX_BYTES && (page.pairs.length > 0 || page.rest === undefined))
         this.#pages.set(range.start, { end: range.end, reverse, page, bytes });
       pages.push(page);
     }

@@ -3,13 +3,14 @@
  * return, so it may be stale at any time.
  *
  * A cached region is replaced, never modified, except for its presumed leader. Entries expire, so that unreported
- * changes are noticed, and their number is bounded.
+ * changes are noticed, and the least recently used (LRU) ones are evicted.
  */
 
 import {
   type Clock,
   type Key,
   type KeyRange,
+  LruCache,
   optional,
   type Random,
   type StoreId,
@@ -64,6 +65,8 @@ export class RegionCache implements KnownRegions {
   readonly isRemote = true;
   readonly #options: RegionCacheOptions;
   readonly #byStart: KeyTree<CachedRegion> = newKeyTree<CachedRegion>();
+  /** The keys of `#byStart` in the order of their use. */
+  readonly #recent = new LruCache<Key, true>(MAX_REGIONS, { onEvict: (_, start) => this.#byStart.delete(start) });
   #lookup: Promise<void> | undefined;
   /** Unresponsive stores, with the time until which each is avoided. */
   readonly #suspects = new Map<StoreId, number>();
@@ -155,10 +158,12 @@ export class RegionCache implements KnownRegions {
     const { service, expiresAtMs } = pair[1];
     if (!rangeContains(service.range, key)) return undefined;
     if (this.#options.clock.monotonicMs() < expiresAtMs) {
+      // Far below the limit, the order of use is not worth its cost per request.
+      if (this.#recent.entries.size > MAX_REGIONS / 2) this.#recent.get(pair[0]);
       if (this.#suspects.size > 0) this.#avoidSuspects(service);
       return service;
     }
-    this.#byStart.delete(pair[0]);
+    this.#delete(pair[0]);
     return undefined;
   }
 
@@ -221,8 +226,13 @@ export class RegionCache implements KnownRegions {
     if (!this.#makeRoom(range, region)) return;
     const service = new RemoteRegion({ stores, region, range, leader });
     const expiresAtMs = clock.monotonicMs() + TIME_TO_LIVE_MS * (1 + random.float());
-    if (this.#byStart.size >= MAX_REGIONS) this.#byStart.clear();
     this.#byStart.set(range.start, { service, expiresAtMs });
+    this.#recent.set(range.start, true);
+  }
+
+  #delete(start: Key): void {
+    this.#byStart.delete(start);
+    this.#recent.delete(start);
   }
 
   /** Drops the entries that `region` supersedes. Returns false if a newer region overlaps its range. */
@@ -235,13 +245,13 @@ export class RegionCache implements KnownRegions {
     });
     const isStale = inTheWay.some(([, { service }]) => service.region.epoch.version > region.epoch.version);
     if (isStale) return false;
-    for (const [start] of inTheWay) this.#byStart.delete(start);
+    for (const [start] of inTheWay) this.#delete(start);
     return true;
   }
 
   #forget(region: RemoteRegion): void {
     const { start } = region.range;
-    if (this.#byStart.get(start)?.service === region) this.#byStart.delete(start);
+    if (this.#byStart.get(start)?.service === region) this.#delete(start);
   }
 }
 
