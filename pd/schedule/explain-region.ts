@@ -298,6 +298,10 @@ function explainBalance({ view, operators, splits, splitRunMs }: Asked, info: Re
   );
   return [
     leader,
-    { ...moved, verdict: 'fine', text: `replicas: ${loads.join(', ')}; no move of it would make that more even` },
+    {
+      ...moved,
+      verdict: 'fine',
+      text: `replicas: ${loads.join(', ')}; moving this region would not improve the balance`,
+    },
   ];
 }

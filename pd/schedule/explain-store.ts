@@ -78,9 +78,13 @@ function obstacles(asked: Asked, store: StoreView): readonly Reason[] {
 
 function peerReason({ view, operators }: Asked, store: StoreView): Reason {
   const refusal = refusalToTakePeer(view, store, operators);
-  if (refusal === undefined) return { about: 'replicas', verdict: 'fine', text: 'it can take new ones' };
+  if (refusal === undefined) return { about: 'replicas', verdict: 'fine', text: 'it can accept new replicas' };
   const verdict = refusal === 'not-serving' || refusal === 'low-space' ? 'forbidden' : 'waiting';
-  return { about: 'replicas', verdict, text: `it gets no new ones: it ${refusalText(view, store, refusal)}` };
+  return {
+    about: 'replicas',
+    verdict,
+    text: `it gets no new replicas because it ${refusalText(view, store, refusal)}`,
+  };
 }
 
 const LEADER_REFUSALS: Readonly<Record<LeaderRefusal, string>> = {

@@ -237,7 +237,10 @@ export class PlacementDriver {
     });
     this.#ids.skipTo(highestId + 1);
     this.#take(unheardInfo(region, region.peers[0]));
-    this.#logger?.info({ storeId: store.storeId, regionId: region.regionId }, 'the cluster is bootstrapped');
+    this.#logger?.info(
+      { storeId: store.storeId, regionId: region.regionId },
+      'created the cluster with its first store and region',
+    );
   }
 
   async allocateIds(count: number): Promise<number> {

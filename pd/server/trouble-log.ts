@@ -32,11 +32,11 @@ export class TroubleLog {
       // An unreachable store is logged as a change of its state.
       for (const { kind, reason } of troubles) {
         if (former?.has(kind) !== true && kind !== 'unreachable')
-          this.#logger?.warn({ ...details, trouble: kind, reason }, 'a store is in trouble');
+          this.#logger?.warn({ ...details, trouble: kind, reason }, 'a store reports a problem');
       }
       for (const kind of former?.keys() ?? []) {
         if (findTrouble(troubles, kind) === undefined && kind !== 'unreachable')
-          this.#logger?.info({ ...details, trouble: kind }, 'a trouble of a store is no longer reported');
+          this.#logger?.info({ ...details, trouble: kind }, 'a store no longer reports a problem');
       }
       if (troubles.length > 0)
         next.set(storeId, new Map(troubles.map(({ kind }) => [kind, former?.get(kind) ?? view.nowMs])));

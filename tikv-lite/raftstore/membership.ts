@@ -77,18 +77,19 @@ function refuseOne(
     return `store ${peer.storeId} holds peer ${onStore.peerId} of the region already`;
   }
   if (kind === 'remove') {
-    if (onStore === undefined) return `peer ${peer.peerId} is no member`;
+    if (onStore === undefined) return `peer ${peer.peerId} is not a member of the region`;
     if (joint && isVoter) return `peer ${peer.peerId} votes: it has to be demoted before it is removed`;
-    if (peer.peerId === leader.peerId) return 'a leader does not remove itself';
+    if (peer.peerId === leader.peerId) return 'the leader cannot be removed; transfer the leadership first';
     return undefined;
   }
   if (onStore === undefined) {
     return region.peers.some(({ peerId }) => peerId === peer.peerId)
-      ? `peer ${peer.peerId} lives on another store`
+      ? `peer ${peer.peerId} is on another store`
       : undefined;
   }
   if ((kind === 'add-voter') === isVoter) return `peer ${peer.peerId} is a ${onStore.role} already`;
-  if (kind === 'add-learner' && !joint && peer.peerId === leader.peerId) return 'a leader does not demote itself';
+  if (kind === 'add-learner' && !joint && peer.peerId === leader.peerId)
+    return 'the leader cannot be demoted; transfer the leadership first';
   return undefined;
 }
 

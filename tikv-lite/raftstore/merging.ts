@@ -37,11 +37,11 @@ export interface Neighbour {
 export function refuseMerge(source: Region, target: Region, replica: Neighbour | undefined): string | undefined {
   const local = replica?.region;
   if (local === undefined) return `region ${target.regionId} has no replica on this store`;
-  if (replica?.isMerging === true) return `region ${target.regionId} is about to become part of another one`;
+  if (replica?.isMerging === true) return `region ${target.regionId} is being merged into another region`;
   if (!sameEpoch(local.epoch, target.epoch)) return `region ${target.regionId} does not have the expected epoch`;
   if (source.regionId === target.regionId || !areNeighbours(source.range, local.range))
     return 'only adjacent regions can be merged';
-  if (isJoint(source) || isJoint(local)) return 'no merge in a joint state';
+  if (isJoint(source) || isJoint(local)) return 'a region cannot be merged during a membership change';
   if (source.peers.length !== local.peers.length) return 'the members are on different stores';
   for (const { storeId, role } of source.peers) {
     const counterpart = local.peers.find((peer) => peer.storeId === storeId);

@@ -114,7 +114,7 @@ async function bootstrap(options: JoinOptions, storeId: StoreId, region: Region)
     if (!(error instanceof PdError) || error.kind !== 'already-bootstrapped') throw error;
   }
   const known = await retryUntilPdResponds(options, () => pd.getRegionById(region.regionId));
-  logger?.info({ storeId, isFirst: known !== undefined }, 'the cluster is bootstrapped already');
+  logger?.info({ storeId, isFirst: known !== undefined }, 'the cluster already exists; this store joins it');
   return known !== undefined;
 }
 

@@ -232,7 +232,10 @@ export class Proposals<R extends ProposingReplica> {
       id === replica.peerId ? this.#node.lastIndex : (progress.get(id)?.match ?? 0);
     return hasQuorum(regionAfter(replica.region, changes), matchOf, this.#log.firstIndex - 1)
       ? undefined
-      : replica.errors.refuse('invalid-change', 'too few of the voters would have the log: add them as learners first');
+      : replica.errors.refuse(
+          'invalid-change',
+          'a majority of the new voters would lack the Raft log: add them as learners first',
+        );
   }
 
   /** Removes and returns the local proposal that an applied entry belongs to, if any. */

@@ -198,7 +198,8 @@ export class SnapshotReceiver<P extends ReceivingPeer> {
     const snapshot = message?.snapshot;
     const region = snapshot === undefined ? undefined : decodeDescription(snapshot.data);
     const peer = this.#host.peer(regionId);
-    if (snapshot === undefined || region === undefined) throw refusal(regionId, 'not a snapshot of this store');
+    if (snapshot === undefined || region === undefined)
+      throw refusal(regionId, 'the snapshot is not addressed to this store');
     if (peer === undefined || peer.peerId !== to.peerId) throw refusal(regionId, `peer ${to.peerId} is not here`);
     if (peer.isInstalling || this.#arrived.has(regionId) || this.#receiving.has(regionId)) {
       throw refusal(regionId, 'another snapshot of the region is being applied');
