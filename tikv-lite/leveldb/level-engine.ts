@@ -33,7 +33,6 @@ import type {
 } from '../kv/kv-engine.ts';
 import type { PackedPage } from '../kv/packed-pairs.ts';
 import { type Database, isCorruption, openDatabase, toDiskError } from './database.ts';
-import { DeferredBulkWrites } from './deferred-bulk-writes.ts';
 import { DeferredUnlink } from './deferred-unlink.ts';
 import { Deletions } from './deleted-ranges.ts';
 import type { CompactedRange, RangeProbe } from './deletion-sample.ts';
@@ -46,8 +45,6 @@ export interface LevelEngineOptions extends LevelReaderOptions {
   readonly disk: LevelReaderOptions['disk'] & Pick<Disk, 'list' | 'makeDirectory'>;
   /** The size at which a memtable is flushed. The engine and LevelDB each keep up to two. Default 32 MB. */
   readonly writeBufferBytes?: number;
-  /** False turns off deferred bulk writes. The default is true. */
-  readonly shortcuts?: boolean | undefined;
   /** The result of `verifyStoredFiles`, if the caller has already called it. */
   readonly verifiedFiles?: StoredFiles | undefined;
   /** Called when a corrupt SSTable is found. */
@@ -86,7 +83,6 @@ export class LevelEngine implements KvEngine {
   readonly #reader: LevelReader;
   readonly #queue = new WriteQueue();
   #linger: TimerHandle | undefined;
-  readonly #deferredWrites: DeferredBulkWrites;
   readonly #flushes = new Set<Promise<void>>();
   readonly #unlinks: DeferredUnlink;
   readonly #deletions = new Deletions();
@@ -103,7 +99,6 @@ export class LevelEngine implements KvEngine {
       damaged: (error) => this.#damaged(error),
       memtablesDropped: () => this.#pumpSoon(),
     });
-    this.#deferredWrites = new DeferredBulkWrites(timers, () => this.#pump());
     this.#unlinks = new DeferredUnlink({ directory, disk, timers, failed: (error) => this.#fail(error) });
   }
 
@@ -202,8 +197,6 @@ export class LevelEngine implements KvEngine {
     if (operations.length === 0) return Promise.resolve();
     const batch = this.#queue.add(memtable, operations, options.sync);
     if (options.isBackground !== true) batch.isAwaited = true;
-    if (operations[0]!.kind === 'run' && this.#options.shortcuts !== false) this.#deferredWrites.noteRun();
-    if (options.sync) this.#deferredWrites.release();
     this.#pumpSoon();
     return batch.done;
   }
@@ -338,7 +331,6 @@ export class LevelEngine implements KvEngine {
     const newest = this.#queue.newest;
     if (newest === undefined) return;
     newest.isAwaited = true;
-    this.#deferredWrites.release();
     this.#pump();
     await newest.done;
   }
@@ -349,7 +341,7 @@ export class LevelEngine implements KvEngine {
     const isFull = memtables[0]!.sizeBytes >= this.#writeBufferBytes;
     if (isFull && memtables.length === 1 && this.#flushes.size === 0) this.flush().catch(reportIfBug);
     const { waiting } = this.#queue;
-    if (waiting === undefined || this.#deferredWrites.holds(this.#queue)) return;
+    if (waiting === undefined) return;
     const isClosed = waiting !== this.#queue.newest || waiting.memtable !== this.#reader.memtables[0];
     if (waiting.isAwaited || isClosed || waiting.sizeBytes >= LINGER_MAX_BYTES) {
       this.#pump();

@@ -276,7 +276,6 @@ async function openLevelBelow(env: Env, options: StoreOptions, files: StoredFile
       timers,
       disk,
       onDamage,
-      shortcuts: options.shortcuts,
       onWarning: (message) => options.logger?.warn(message),
       ...(blockCacheBytes === undefined ? {} : { blockCacheBytes }),
       ...(writeBufferBytes === undefined ? {} : { writeBufferBytes }),

@@ -7,7 +7,6 @@ import { type Key, NO_TS, Opened, realEnv, type TableId } from '../../../base/in
 import { encodeIntHandle, recordKey, recordRange } from '../../../engine/index.ts';
 import { AbsentKeyFilter } from '../../../tikv-lite/cache/absent-key-filter.ts';
 import { MemoryEngine, MemoryStore, openLoneStore, openStorage, type Storage } from '../../../tikv-lite/index.ts';
-import { DeferredBulkWrites } from '../../../tikv-lite/leveldb/deferred-bulk-writes.ts';
 import { dataKey } from '../../../tikv-lite/mvcc/keys.ts';
 import { commitTsOf } from '../../../tikv-lite/mvcc/version.ts';
 import { LargeCommits } from '../../../tikv-lite/txn/large-commits.ts';
@@ -46,7 +45,6 @@ async function usedShortcuts(t: TestContext, shortcuts: boolean): Promise<Record
   const largeCommits = t.mock.method(LargeCommits.prototype, 'commit', () => Promise.resolve(undefined)).mock;
   const unchangedTables = t.mock.method(TableWriteTimes.prototype, 'areOlder').mock;
   const filter = t.mock.method(AbsentKeyFilter.prototype, 'note').mock;
-  const deferred = t.mock.method(DeferredBulkWrites.prototype, 'noteRun').mock;
   const writes = t.mock.method(engine, 'write').mock;
 
   await insert(storage, rows(0, 200));
@@ -77,7 +75,6 @@ async function usedShortcuts(t: TestContext, shortcuts: boolean): Promise<Record
     tombstoneRanges: engine.tombstones !== undefined,
     rowCounts: storage.snapshot(await storage.currentTs()).countRecords?.(8 as TableId) !== undefined,
     tableWriteTimes: unchangedTables.calls.some(({ result }) => result),
-    deferredBulkWrites: deferred.callCount() > 0,
     rangeProbe: wroteSortedBatch,
     uncheckedNewKeys: prewrites.calls.some((call) => call.arguments[0].areKeysNew),
     uncheckedLockRetry: locks.calls.some((call) => call.arguments[0].isSentOnce),
