@@ -46,7 +46,6 @@ export interface MemoryParts {
   /** Code, thread stacks, queues, and buffers that wait for the garbage collector. */
   readonly reserve: number;
   readonly heap: number;
-  /** The range cache with its Bloom filters. */
   readonly rangeCache: number;
   readonly blockCache: number;
   readonly writeBuffers: number;
@@ -72,8 +71,6 @@ export interface MemoryPlan {
 
 const ABSENT: Claim = { weight: 0, min: 0 };
 
-/** The Bloom filters of the range cache add up to an eighth to its size. */
-const WITH_FILTERS = 9 / 8;
 /** The range cache has an object in the heap for each page, so it is limited to this multiple of the heap. */
 const CACHE_PER_HEAP = 4;
 /** The storage engine and LevelDB each have an active memtable, and one that is being written out. */
@@ -110,7 +107,7 @@ function claimsOf(
       min: Math.max(heapMb, hasSql ? 176 : 80),
       max: heapLimitMb,
     },
-    rangeCache: onDisk(fixedOr(rangeCacheMb, { weight: 22, min: 27, max: maxCacheMb }, rangeCacheMb * WITH_FILTERS)),
+    rangeCache: onDisk(fixedOr(rangeCacheMb, { weight: 22, min: 27, max: maxCacheMb })),
     blockCache: onDisk(fixedOr(blockCacheMb, { weight: 10, min: 12 })),
     writeBuffers: onDisk({ weight: 6, min: MEMTABLES * 8, max: MEMTABLES * 64 }),
     helpers: hasHelpers ? child({ weight: 18, min: MIN_HELPER_MB, max: maxChildMb / FIRST_HELPER_SHARE }) : ABSENT,
@@ -149,7 +146,7 @@ export function planMemory(
     budgetMb,
     parts,
     plannedMb: sizes.reduce((sum, size) => sum + size, 0),
-    rangeCacheMb: Math.floor(parts.rangeCache / WITH_FILTERS),
+    rangeCacheMb: Math.floor(parts.rangeCache),
     writeBufferMb: Math.floor(parts.writeBuffers / MEMTABLES),
     recentChangesMb: Math.min(MAX_RECENT_CHANGES_MB, Math.floor(parts.reserve / 12)),
     helpers: helperPlanOf(parts.helpers, overrides.childHeapMb ?? 0),

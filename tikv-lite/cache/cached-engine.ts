@@ -18,7 +18,6 @@ import { mergePage, type PendingPair, TOMBSTONE } from '../kv/merge-scan.ts';
 import type { PackedPage, PackedPairs } from '../kv/packed-pairs.ts';
 import type { SortedBatch } from '../kv/sorted-batch.ts';
 import { TombstoneRanges } from '../kv/tombstone-ranges.ts';
-import { AbsentKeyFilter } from './absent-key-filter.ts';
 import type { Gathered } from './entries.ts';
 import { RangeCache, UNKNOWN } from './range-cache.ts';
 
@@ -61,8 +60,6 @@ const MAX_DIRTY_KEYS = 256;
  */
 const BULK_WRITES = 128;
 const BULK_SHARE = 1 / 4;
-/** The size of the absent-key filter, as a share of the quota and in addition to it. */
-const NEW_KEYS_SHARE = 1 / 8;
 
 export class CachedEngine implements KvEngine, KvCache {
   readonly cache: KvCache = this;
@@ -74,7 +71,6 @@ export class CachedEngine implements KvEngine, KvCache {
   readonly #bulkWrites: number;
   readonly #rewrittenBy: CachedEngineOptions['rewrittenBy'];
   readonly #fills = new Set<Fill>();
-  #newKeys: AbsentKeyFilter | undefined;
   #hits = 0;
   #misses = 0;
   #missesSinceFill = 0;
@@ -85,16 +81,6 @@ export class CachedEngine implements KvEngine, KvCache {
     this.#bulkWrites = options.bulkWrites ?? BULK_WRITES;
     this.#rewrittenBy = options.rewrittenBy;
     this.#cache = new RangeCache(options.quotaBytes);
-  }
-
-  /**
-   * Starts the absent-key filter: keys above the current greatest key are known to be absent until they are written.
-   */
-  async watchNewKeys(): Promise<void> {
-    const newKeys = new AbsentKeyFilter(this.#cache.quotaBytes * NEW_KEYS_SHARE);
-    this.#newKeys = newKeys;
-    const [greatest] = await this.#inner.scan(this.#range, 1, true);
-    newKeys.beginBehind(greatest?.key ?? this.#range.start);
   }
 
   get state(): KvEngineState {
@@ -139,14 +125,11 @@ export class CachedEngine implements KvEngine, KvCache {
 
   peek(key: Key, isOneOfMany: boolean): Uint8Array | undefined {
     if (!rangeContains(this.#range, key)) return this.#inner.get(key);
-    // A single key is usually cached, while a key of a large batch is usually new.
-    if (isOneOfMany && this.#isNew(key)) return undefined;
     const cached = this.#cache.lookup(key);
     if (cached !== UNKNOWN) {
       this.#hits++;
       return cached;
     }
-    if (!isOneOfMany && this.#isNew(key)) return undefined;
     this.#misses++;
     const value = this.#inner.get(key);
     if (value !== undefined && !isOneOfMany) this.#cache.fillPoint(key, value);
@@ -174,8 +157,7 @@ export class CachedEngine implements KvEngine, KvCache {
   }
 
   #known(key: Key): Uint8Array | undefined | typeof UNKNOWN {
-    if (!rangeContains(this.#range, key)) return UNKNOWN;
-    return this.#isNew(key) ? undefined : this.#cache.lookup(key);
+    return rangeContains(this.#range, key) ? this.#cache.lookup(key) : UNKNOWN;
   }
 
   scan(range: KeyRange, limit: number, reverse: boolean): ValueOrPromise<readonly KvPair[]> {
@@ -316,10 +298,6 @@ export class CachedEngine implements KvEngine, KvCache {
     return cache.sizeBytes >= cache.quotaBytes * FULL_SHARE && ++this.#missesSinceFill < MISSES_PER_FILL;
   }
 
-  #isNew(key: Key): boolean {
-    return this.#newKeys?.isAbsent(key) === true;
-  }
-
   /** Either all keys with a prefix are cached or none are. */
   #isCachedFamily(prefix: string): boolean {
     return rangeContains(this.#range, prefix as Key);
@@ -338,7 +316,6 @@ export class CachedEngine implements KvEngine, KvCache {
   #take(operations: readonly WriteOperation[]): void {
     const cache = this.#cache;
     const roomBytes = operations.length < this.#bulkWrites ? Number.POSITIVE_INFINITY : cache.quotaBytes * BULK_SHARE;
-    for (const { kind, key } of operations) if (kind === 'put') this.#newKeys?.note(key);
     for (let at = 0; at < operations.length; at++) {
       const operation = operations[at]!;
       if (operation.kind === 'delete') cache.delete(operation.key);
@@ -350,8 +327,7 @@ export class CachedEngine implements KvEngine, KvCache {
 
   #takeRun(run: SortedBatch): void {
     const cache = this.#cache;
-    if (cache.putRun(run, cache.sizeBytes < cache.quotaBytes * BULK_SHARE)) this.#newKeys?.noteRun(run);
-    else this.#take(run.puts());
+    if (!cache.putRun(run, cache.sizeBytes < cache.quotaBytes * BULK_SHARE)) this.#take(run.puts());
   }
 
   #forgetPast(operations: readonly WriteOperation[]): void {

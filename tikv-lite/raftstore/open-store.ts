@@ -254,8 +254,6 @@ async function withCache(engine: KvEngine, options: StoreOptions): Promise<KvEng
   if (cacheBytes === 0 || options.shortcuts === false) return engine;
   const cached = new CachedEngine(engine, { cachedRange: DATA_FAMILY, quotaBytes: cacheBytes, rewrittenBy });
   await cached.scan(DATA_FAMILY, WARM_PAIRS, false);
-  // Finding the greatest key is slow after many deletions, so do not wait. Until then, reads go to the engine.
-  cached.watchNewKeys().catch(reportIfBug);
   return cached;
 }
 

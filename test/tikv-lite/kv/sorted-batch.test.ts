@@ -78,7 +78,6 @@ test('the cache answers like the engine below, wherever runs fall and however lo
       async (steps, pages, isKnown) => {
         const inner = new MemoryEngine();
         const engine = new CachedEngine(inner, { cachedRange: everything, quotaBytes: pages * 8192 });
-        await engine.watchNewKeys();
         if (isKnown) await engine.scan(everything, 1, false);
         for (const [round, { first, count, long, longAt, readFrom }] of steps.entries()) {
           const keys = Array.from({ length: count }, (_, i) =>

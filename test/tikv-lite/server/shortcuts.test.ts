@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { type Key, NO_TS, Opened, realEnv, type TableId } from '../../../base/index.ts';
 import { encodeIntHandle, recordKey, recordRange } from '../../../engine/index.ts';
-import { AbsentKeyFilter } from '../../../tikv-lite/cache/absent-key-filter.ts';
 import { MemoryEngine, MemoryStore, openLoneStore, openStorage, type Storage } from '../../../tikv-lite/index.ts';
 import { dataKey } from '../../../tikv-lite/mvcc/keys.ts';
 import { commitTsOf } from '../../../tikv-lite/mvcc/version.ts';
@@ -44,7 +43,6 @@ async function usedShortcuts(t: TestContext, shortcuts: boolean): Promise<Record
   // Declining lets the large transaction go on to two-phase commit, which has a shortcut of its own.
   const largeCommits = t.mock.method(LargeCommits.prototype, 'commit', () => Promise.resolve(undefined)).mock;
   const unchangedTables = t.mock.method(TableWriteTimes.prototype, 'areOlder').mock;
-  const filter = t.mock.method(AbsentKeyFilter.prototype, 'note').mock;
   const writes = t.mock.method(engine, 'write').mock;
 
   await insert(storage, rows(0, 200));
@@ -71,7 +69,6 @@ async function usedShortcuts(t: TestContext, shortcuts: boolean): Promise<Record
   await engine.flush();
   return {
     rangeAndVersionCache: engine.cache !== undefined,
-    bloomFilter: filter.callCount() > 0,
     tombstoneRanges: engine.tombstones !== undefined,
     rowCounts: storage.snapshot(await storage.currentTs()).countRecords?.(8 as TableId) !== undefined,
     tableWriteTimes: unchangedTables.calls.some(({ result }) => result),
