@@ -266,7 +266,7 @@ export interface Prefetcher {
   ): Promise<unknown> | undefined;
 }
 
-/** Takes locks in batches for a statement that is about to request them one by one (see `tentative-locks.ts`). */
+/** Takes locks in batches for a statement that is about to request them one by one (see `locks/tentative-locks.ts`). */
 export interface LockAhead {
   /** False until the transaction has a primary key, which its first ordinary lock sets. */
   readonly isReady: boolean;

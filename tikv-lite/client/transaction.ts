@@ -1,6 +1,6 @@
 /**
  * The client side of a read-write transaction. It reads through its write buffer, takes locks as statements request them
- * (`transaction-locks.ts`), and passes its writes to the committer. With local regions and no lock
+ * (`locks/transaction-locks.ts`), and passes its writes to the committer. With local regions and no lock
  * conflicts, reads and locks are synchronous.
  */
 
@@ -22,6 +22,7 @@ import { type ClientContext, contextForReads } from './client-context.ts';
 import type { Committing } from './commit/commit-state.ts';
 import { commitTransaction, prepareTransaction } from './commit/committer.ts';
 import { type HeartBeats, keepAlive } from './heart-beats.ts';
+import { TransactionLocks } from './locks/transaction-locks.ts';
 import { Membuffer } from './membuffer.ts';
 import { writeOrderRecords } from './order-records.ts';
 import { SnapshotReader } from './snapshot.ts';
@@ -45,7 +46,6 @@ import {
   type TransactionRanges,
 } from './storage.ts';
 import { References } from './tikv-locks/references.ts';
-import { TransactionLocks } from './transaction-locks.ts';
 import { UnionReader } from './union-reader.ts';
 
 const NO_TRANSACTIONS: readonly Transaction[] = [];

@@ -9,7 +9,7 @@ import { type BackOff, MAX_PREWRITE_BACK_OFF_MS } from '../back-off.ts';
 import { type ClientContext, newBackOff } from '../client-context.ts';
 import { keyFailure, mayHaveRun, mayHaveWritten } from '../failures.ts';
 import { ageMsOf, MANAGED_TTL_MS } from '../heart-beats.ts';
-import type { RangeLocks } from '../range-locks.ts';
+import type { RangeLocks } from '../locks/range-locks.ts';
 import { type CommitBound, MAX_REMOTE_VALUE_BYTES, TransactionError } from '../storage.ts';
 import type { References } from '../tikv-locks/references.ts';
 import { valueLimitOf, valueTooLarge } from '../value-size.ts';

@@ -16,7 +16,7 @@ import {
   type RegionService,
 } from '../../txn/region-service.ts';
 import { isRetryable, mayHaveRun, regionFailure, waitAfter } from '../failures.ts';
-import type { RangeLocks } from '../range-locks.ts';
+import type { RangeLocks } from '../locks/range-locks.ts';
 import { MAX_REMOTE_VALUE_BYTES } from '../storage.ts';
 import type { CommitState, Committed } from './commit-state.ts';
 import { asMany, type ManyMutations } from './mutations.ts';

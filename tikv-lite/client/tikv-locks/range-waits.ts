@@ -12,7 +12,7 @@ import type { RangeLock } from '../../mvcc/range-lock.ts';
 import { RegionError } from '../../raftstore/region-kv.ts';
 import { type ClientContext, newBackOff } from '../client-context.ts';
 import { isRetryable, keyFailure, regionFailure, waitAfter } from '../failures.ts';
-import type { LockWaiter, Patience } from '../lock-waiter.ts';
+import type { LockWaiter, Patience } from '../locks/lock-waiter.ts';
 import { isOrderRecord } from '../order-records.ts';
 import { isReadersLock, probeRequest } from './lock-probe.ts';
 

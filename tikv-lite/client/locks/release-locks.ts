@@ -9,11 +9,11 @@ import {
   type Ts,
   type ValueOrPromise,
   yieldNow,
-} from '../../base/index.ts';
-import type { RegionService } from '../txn/region-service.ts';
-import { MAX_CLEAN_UP_BACK_OFF_MS } from './back-off.ts';
-import { type ClientContext, newBackOff } from './client-context.ts';
-import { forEachRegion } from './region-groups.ts';
+} from '../../../base/index.ts';
+import type { RegionService } from '../../txn/region-service.ts';
+import { MAX_CLEAN_UP_BACK_OFF_MS } from '../back-off.ts';
+import { type ClientContext, newBackOff } from '../client-context.ts';
+import { forEachRegion } from '../region-groups.ts';
 
 /** More keys than this are released in batches. */
 const FEW_KEYS = 256;

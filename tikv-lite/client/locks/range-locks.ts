@@ -15,22 +15,22 @@ import {
   type Ts,
   type ValueOrPromise,
   within,
-} from '../../base/index.ts';
-import { endOf, rangeContains } from '../kv/key-tree.ts';
-import { locksOfPage, type RangeLock, type RangeLockMode, type RangeRead } from '../mvcc/range-lock.ts';
-import type { RangeLockReply, RangeLockRequest, RegionService } from '../txn/region-service.ts';
-import type { RangesScan } from '../txn/scan-ranges.ts';
-import { MAX_CLEAN_UP_BACK_OFF_MS } from './back-off.ts';
-import { type ClientContext, newBackOff } from './client-context.ts';
-import { keyFailure, regionFailure } from './failures.ts';
-import type { TransactionStart } from './heart-beats.ts';
+} from '../../../base/index.ts';
+import { endOf, rangeContains } from '../../kv/key-tree.ts';
+import { locksOfPage, type RangeLock, type RangeLockMode, type RangeRead } from '../../mvcc/range-lock.ts';
+import type { RangeLockReply, RangeLockRequest, RegionService } from '../../txn/region-service.ts';
+import type { RangesScan } from '../../txn/scan-ranges.ts';
+import { MAX_CLEAN_UP_BACK_OFF_MS } from '../back-off.ts';
+import { type ClientContext, newBackOff } from '../client-context.ts';
+import { keyFailure, regionFailure } from '../failures.ts';
+import type { TransactionStart } from '../heart-beats.ts';
+import { forEachRangeBatch, splitAtRegion } from '../range-batches.ts';
+import { inParallel, PARALLEL_REGIONS } from '../region-groups.ts';
+import { type RangeLockOptions, TransactionError } from '../storage.ts';
+import { RangeWaits } from '../tikv-locks/range-waits.ts';
 import { HeldRanges } from './held-ranges.ts';
 import type { LockWaiter, Patience } from './lock-waiter.ts';
-import { forEachRangeBatch, splitAtRegion } from './range-batches.ts';
 import { type Validation, validateReads } from './range-validation.ts';
-import { inParallel, PARALLEL_REGIONS } from './region-groups.ts';
-import { type RangeLockOptions, TransactionError } from './storage.ts';
-import { RangeWaits } from './tikv-locks/range-waits.ts';
 
 /** A prewrite carries at most this many ranges to check. */
 const MAX_CARRIED_READS = 256;

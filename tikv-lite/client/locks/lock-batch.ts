@@ -4,8 +4,8 @@
  * holds.
  */
 
-import type { Key, KeyRange } from '../../base/index.ts';
-import { rangeContains } from '../kv/key-tree.ts';
+import type { Key, KeyRange } from '../../../base/index.ts';
+import { rangeContains } from '../../kv/key-tree.ts';
 
 /** The maximum number of keys in one request. */
 const MAX_RUN_KEYS = 256;

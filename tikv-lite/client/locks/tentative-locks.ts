@@ -4,11 +4,11 @@
  * for any lock, so that they cannot be part of a deadlock.
  */
 
-import type { Key, Ts } from '../../base/index.ts';
-import type { PessimisticLockAllRequest } from '../mvcc/commands/pessimistic-lock-all.ts';
-import type { ClientContext } from './client-context.ts';
-import { isRetryable, mayHaveRun, regionFailure } from './failures.ts';
-import { groupByRegion, inParallel, PARALLEL_REGIONS } from './region-groups.ts';
+import type { Key, Ts } from '../../../base/index.ts';
+import type { PessimisticLockAllRequest } from '../../mvcc/commands/pessimistic-lock-all.ts';
+import type { ClientContext } from '../client-context.ts';
+import { isRetryable, mayHaveRun, regionFailure } from '../failures.ts';
+import { groupByRegion, inParallel, PARALLEL_REGIONS } from '../region-groups.ts';
 
 /** Keys beyond this number are left to be locked one by one. */
 const MAX_KEYS = 16_384;

@@ -3,20 +3,20 @@
  * optimistic one only lists them for its commit. With local regions and no conflict, a few keys are locked synchronously.
  */
 
-import { chain, isPromise, type Key, NO_TS, nextKey, type Ts, type ValueOrPromise } from '../../base/index.ts';
-import type { Done, PessimisticLockReply, RegionService } from '../txn/region-service.ts';
-import { type ClientContext, newBackOff } from './client-context.ts';
-import { isRetryable, keyFailure, keyOf, mayHaveRun, regionFailure } from './failures.ts';
-import { ageMsOf, type HeartBeatSender, type TransactionStart } from './heart-beats.ts';
+import { chain, isPromise, type Key, NO_TS, nextKey, type Ts, type ValueOrPromise } from '../../../base/index.ts';
+import type { Done, PessimisticLockReply, RegionService } from '../../txn/region-service.ts';
+import { type ClientContext, newBackOff } from '../client-context.ts';
+import { isRetryable, keyFailure, keyOf, mayHaveRun, regionFailure } from '../failures.ts';
+import { ageMsOf, type HeartBeatSender, type TransactionStart } from '../heart-beats.ts';
+import type { Membuffer } from '../membuffer.ts';
+import { forEachRegion } from '../region-groups.ts';
+import { type LockAhead, type LockOptions, type LockResult, type Reader, TransactionError } from '../storage.ts';
+import { passReader, readersLockIn, SHARED_MIN_COMMIT_TS } from '../tikv-locks/lock-probe.ts';
 import { lockBatchAt } from './lock-batch.ts';
 import type { LockWaiter, Patience } from './lock-waiter.ts';
-import type { Membuffer } from './membuffer.ts';
 import type { RangeLocks } from './range-locks.ts';
-import { forEachRegion } from './region-groups.ts';
 import { releaseLocks } from './release-locks.ts';
-import { type LockAhead, type LockOptions, type LockResult, type Reader, TransactionError } from './storage.ts';
 import { TentativeLocks } from './tentative-locks.ts';
-import { passReader, readersLockIn, SHARED_MIN_COMMIT_TS } from './tikv-locks/lock-probe.ts';
 
 /** The number of keys locked individually between two yields. */
 const KEYS_PER_SLICE = 256;

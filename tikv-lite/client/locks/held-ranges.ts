@@ -3,12 +3,12 @@
  * number is bounded by lock escalation: beyond the limit, a further lock takes the whole index or table that it lies in.
  */
 
-import type { KeyRange, Ts } from '../../base/index.ts';
-import { indexRangeAround } from '../../engine/index.ts';
-import { endOf } from '../kv/key-tree.ts';
-import { RangeMap, rangeOfSegment } from '../kv/range-map.ts';
-import { includesMode, type RangeLock, type RangeLockMode, type RangeRead } from '../mvcc/range-lock.ts';
-import { TransactionError } from './storage.ts';
+import type { KeyRange, Ts } from '../../../base/index.ts';
+import { indexRangeAround } from '../../../engine/index.ts';
+import { endOf } from '../../kv/key-tree.ts';
+import { RangeMap, rangeOfSegment } from '../../kv/range-map.ts';
+import { includesMode, type RangeLock, type RangeLockMode, type RangeRead } from '../../mvcc/range-lock.ts';
+import { TransactionError } from '../storage.ts';
 
 /** Locks are escalated after this many, or after this many bytes of keys. Twice as much is an error. */
 const MAX_LOCKS = 32_768;

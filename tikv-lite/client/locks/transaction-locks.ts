@@ -13,24 +13,24 @@ import {
   type KeyRange,
   type Ts,
   type ValueOrPromise,
-} from '../../base/index.ts';
-import { isRecordKey } from '../../engine/index.ts';
-import { isIndexKey } from '../mvcc/index-keys.ts';
-import type { RangeLock, RangeLockMode } from '../mvcc/range-lock.ts';
-import type { ClientContext } from './client-context.ts';
-import { FEW_COMMITTED_KEYS } from './commit/commit-state.ts';
-import { KeyLocks } from './key-locks.ts';
-import { LockWaiter } from './lock-waiter.ts';
-import type { Membuffer } from './membuffer.ts';
-import { RangeLocks } from './range-locks.ts';
-import { validateLocks } from './range-validation.ts';
+} from '../../../base/index.ts';
+import { isRecordKey } from '../../../engine/index.ts';
+import { isIndexKey } from '../../mvcc/index-keys.ts';
+import type { RangeLock, RangeLockMode } from '../../mvcc/range-lock.ts';
+import type { ClientContext } from '../client-context.ts';
+import { FEW_COMMITTED_KEYS } from '../commit/commit-state.ts';
+import type { Membuffer } from '../membuffer.ts';
 import type {
   RangeLockOptions,
   Transaction,
   TransactionActivity,
   TransactionOptions,
   TransactionRanges,
-} from './storage.ts';
+} from '../storage.ts';
+import { KeyLocks } from './key-locks.ts';
+import { LockWaiter } from './lock-waiter.ts';
+import { RangeLocks } from './range-locks.ts';
+import { validateLocks } from './range-validation.ts';
 
 /** The limit on announced writes, which only a transaction that keeps undoing its writes can reach. */
 const MAX_ANNOUNCED = 65_536;

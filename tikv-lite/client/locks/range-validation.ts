@@ -7,17 +7,17 @@
  * timestamps and compares the results.
  */
 
-import { type Key, type KeyRange, type KvPair, NO_TS, type Ts } from '../../base/index.ts';
-import { endOf } from '../kv/key-tree.ts';
-import type { RangeRead } from '../mvcc/range-lock.ts';
-import { LockedRead, readTsOf, type ScanPage } from '../mvcc/read.ts';
-import type { Done, RegionService } from '../txn/region-service.ts';
-import { type ClientContext, newBackOff } from './client-context.ts';
-import { keyFailure, regionFailure } from './failures.ts';
-import { ageMsOf, MANAGED_TTL_MS, type TransactionStart } from './heart-beats.ts';
-import { forEachRangeBatch } from './range-batches.ts';
-import { forEachRegion, inParallel } from './region-groups.ts';
-import { TransactionError } from './storage.ts';
+import { type Key, type KeyRange, type KvPair, NO_TS, type Ts } from '../../../base/index.ts';
+import { endOf } from '../../kv/key-tree.ts';
+import type { RangeRead } from '../../mvcc/range-lock.ts';
+import { LockedRead, readTsOf, type ScanPage } from '../../mvcc/read.ts';
+import type { Done, RegionService } from '../../txn/region-service.ts';
+import { type ClientContext, newBackOff } from '../client-context.ts';
+import { keyFailure, regionFailure } from '../failures.ts';
+import { ageMsOf, MANAGED_TTL_MS, type TransactionStart } from '../heart-beats.ts';
+import { forEachRangeBatch } from '../range-batches.ts';
+import { forEachRegion, inParallel } from '../region-groups.ts';
+import { TransactionError } from '../storage.ts';
 
 const PAGE_PAIRS = 1024;
 /** Each comparison holds two pages, and a page may have a row of several megabytes. */

@@ -4,13 +4,13 @@
  * transaction keeps its place in the store's queue between these requests, and gives it up with a last one that does not wait.
  */
 
-import { isPromise, type Key, NO_TS, reportIfBug, type Ts, type ValueOrPromise } from '../../base/index.ts';
-import type { KeyError } from '../mvcc/key-error.ts';
-import { isExpired } from '../mvcc/lock.ts';
-import type { Failed, RegionService } from '../txn/region-service.ts';
-import { type ClientContext, newBackOff } from './client-context.ts';
-import { isRetryable, mayHaveRun, regionFailure, waitAfter } from './failures.ts';
-import { type LockWaitState, TransactionError } from './storage.ts';
+import { isPromise, type Key, NO_TS, reportIfBug, type Ts, type ValueOrPromise } from '../../../base/index.ts';
+import type { KeyError } from '../../mvcc/key-error.ts';
+import { isExpired } from '../../mvcc/lock.ts';
+import type { Failed, RegionService } from '../../txn/region-service.ts';
+import { type ClientContext, newBackOff } from '../client-context.ts';
+import { isRetryable, mayHaveRun, regionFailure, waitAfter } from '../failures.ts';
+import { type LockWaitState, TransactionError } from '../storage.ts';
 
 /** How often a lock wait checks whether it was interrupted. */
 const WAIT_SLICE_MS = 200;
