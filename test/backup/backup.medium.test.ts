@@ -74,7 +74,7 @@ const CHECKS = [
   'SELECT @@GLOBAL.wait_timeout, @@GLOBAL.gtid_executed',
 ];
 
-test('a copy and the log behind it bring a server back to the moment before a mistake', async () => {
+test('a full backup and the binlog after it restore a server to the moment before a mistake', async () => {
   const disk = new MemoryDisk();
   await using old = await openBackedServer(disk, OLD);
   await disk.makeDirectory('/letters');
@@ -119,7 +119,7 @@ test('a copy and the log behind it bring a server back to the moment before a mi
   assert.deepEqual(await fresh.rows('CHECK TABLE shop.item'), ['shop.item check status OK']);
 });
 
-test('the file with the place of a copy is not needed unless something was committed behind that', async () => {
+test('a restore needs the binlog file at the backup position only if that file has later commits', async () => {
   const disk = new MemoryDisk();
   await using old = await openBackedServer(disk, OLD);
   await run(old, 'CREATE DATABASE d', 'CREATE TABLE d.t (id INT PRIMARY KEY)', "BACKUP LOGS TO 'local:///backup'");
@@ -157,7 +157,7 @@ test('a point-in-time restore replays a flashback, and a restored cluster starts
   assert.deepEqual(await late.rows('SELECT v FROM d.v ORDER BY v'), ['2', '3', '4']);
 });
 
-test('AUTO_RANDOM and sharded row ids continue after a restore, from the copy and from the log', async () => {
+test('AUTO_RANDOM and sharded row ids continue after a restore from a full backup and from the binlog', async () => {
   const disk = new MemoryDisk();
   await using old = await openBackedServer(disk, OLD);
   const fill = (name: string): string[] => [

@@ -12,7 +12,7 @@ const [OLD, NEW] = ['11111111-2222-4333-8444-555555555555', '99999999-2222-4333-
 const TARGET = "'local:///backup'";
 const ROWS = 2048;
 
-test('a copy writes what changed, and brings back everything', async () => {
+test('an incremental backup writes only the changed data, and restores all data', async () => {
   const disk = new MemoryDisk();
   await using old = await openBackedServer(disk, OLD);
   const run = async (...statements: readonly string[]): Promise<void> => {

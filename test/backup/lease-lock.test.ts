@@ -48,7 +48,7 @@ test('the lock of a machine that has stopped is taken over, and that machine lea
   await assert.rejects(world.settle(lock.release()), /has taken over the lock/);
 });
 
-test('a process on the same machine takes over from a crashed one at once', async () => {
+test('a process takes over the lock of a crashed process on the same machine at once', async () => {
   const { world, a } = mounted();
   await world.settle(a.target.lock());
   a.isFrozen = true;

@@ -88,7 +88,7 @@ const DEFINITIONS = [
   'CREATE EVENT yearly ON SCHEDULE EVERY 1 YEAR DO DO 1',
 ];
 
-test('bounds, options and bytes in DDL come back from the binlog', async (t) => {
+test('boundary values, options and raw bytes in DDL are restored from a binlog backup', async (t) => {
   const [source, restored] = [await open(t, 1), await open(t, 2)];
   const target = await mkdtemp(join(tmpdir(), 'shoal-log-replay-'));
   t.after(() => rm(target, { recursive: true }));

@@ -39,7 +39,7 @@ async function bucketFor(t: TestContext) {
   return { world, open, write, endpoint, expiration: () => new Date(world.nowMs + HOUR_MS).toISOString() };
 }
 
-test('without a configured source nothing is contacted', async (t) => {
+test('without a configured source of credentials, no endpoint is contacted', async (t) => {
   const { open } = await bucketFor(t);
   const fetched = t.mock.method(globalThis, 'fetch', () => Promise.reject(new Error('no request is expected')));
   await assert.rejects(open({ HOME: '/home' })(), /no credentials for s3:\/\/bucket/);
@@ -109,7 +109,7 @@ test("a container's credentials stay in use while its endpoint is down, until th
   );
 });
 
-test("expired credentials in a URL are followed by the server's own, but a rejected permanent key is not", async (t) => {
+test("expired credentials in a URL fall back to the server's own, but a rejected permanent key does not", async (t) => {
   const { world, open } = await bucketFor(t);
   const own = { AWS_ACCESS_KEY_ID: 'OWN', AWS_SECRET_ACCESS_KEY: 's' };
   const keys = '&access-key=URL&secret-access-key=s';
@@ -121,7 +121,7 @@ test("expired credentials in a URL are followed by the server's own, but a rejec
   await assert.rejects(open({}, `${keys}&session-token=t`)(), /the credentials have expired/);
 });
 
-test('temporary credentials for the log are not stored in the cluster', async (t) => {
+test('temporary credentials for the binlog backup are not stored in the cluster', async (t) => {
   const { endpoint } = await bucketFor(t);
   const store = await openMemoryStore();
   await using server = await openBackedServer(new MemoryDisk(), '11111111-1111-1111-1111-111111111111', store);

@@ -5,7 +5,7 @@ import { BackupError } from '../../backup/target.ts';
 
 const KEYS = { AWS_ACCESS_KEY_ID: 'AK', AWS_SECRET_ACCESS_KEY: 'hush' };
 
-test('an URL is read with the parameters of BR and the variables of AWS', () => {
+test('an S3 URL accepts the parameters of BR and the environment variables of AWS', () => {
   const plain = s3LocationOf('s3://shop-backups/nightly/', { ...KEYS, AWS_REGION: 'eu-west-1' });
   assert.deepEqual(
     [plain.shown, plain.bucket, plain.prefix, plain.region, plain.endpoint, plain.isPathStyle],
@@ -19,7 +19,7 @@ test('an URL is read with the parameters of BR and the variables of AWS', () => 
   assert.deepEqual(full.objectHeaders, { 'x-amz-server-side-encryption': 'AES256' });
 });
 
-test('an URL that cannot be used is refused without its secrets', () => {
+test('an invalid S3 URL is refused, and the error omits its secrets', () => {
   for (const [url, reason] of [
     ['s3:///folder', /no valid bucket name/],
     ['s3://shop/x?secret-access-key=hush', /no credentials for s3:\/\/shop\/x: the URL needs both/],
@@ -35,7 +35,7 @@ test('an URL that cannot be used is refused without its secrets', () => {
     );
 });
 
-test('a shell gives what it has to the server of the same machine', () => {
+test('AWS environment variables are added to an S3 URL, but do not replace its own credentials', () => {
   const variables = { ...KEYS, AWS_ENDPOINT_URL: 'http://h:1', AWS_SESSION_TOKEN: 't' };
   const url = withVariables('s3://shop/x?region=r', variables);
   const { credentials, endpoint, region } = s3LocationOf(url, {});

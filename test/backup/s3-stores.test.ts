@@ -29,7 +29,7 @@ async function storeWith(t: TestContext, quirk: (request: MockRequest) => MockRe
 
 const isCompletion = ({ method, url }: MockRequest): boolean => method === 'POST' && url.searchParams.has('uploadId');
 
-test('parts grow, so that one file can exceed 3 TiB', async (t) => {
+test('multipart upload parts grow, so that one file can exceed 3 TiB', async (t) => {
   const { bucket, upload } = await storeWith(t, () => undefined);
   await upload();
   assert.deepEqual(
@@ -50,7 +50,7 @@ test('the permission to list multipart uploads is not needed', async (t) => {
   assert.equal(bucket.objects.size, 0);
 });
 
-test('a completion that ends without a result is repeated', async (t) => {
+test('a CompleteMultipartUpload request that ends without a result is retried', async (t) => {
   const bodies = ['', '<?xml version="1.0"?>\n ', `${' '.repeat(5000)}${refusal(200, 'InternalError')[1]}`];
   const { upload } = await storeWith(t, (request) =>
     isCompletion(request) && bodies.length > 0 ? [200, bodies.pop() ?? ''] : undefined,
@@ -71,7 +71,7 @@ test('an upload fails if its object does not exist afterwards', async (t) => {
   }
 });
 
-test('a listing that is cut off is not taken for a whole one', async (t) => {
+test('a truncated object listing is not accepted as complete', async (t) => {
   const bodies = ['', '<html>welcome</html>', '<R><IsTruncated>false</IsTruncated><Contents><Key>a</Key></Contents>'];
   const { target } = await storeWith(t, ({ url }) =>
     url.searchParams.has('list-type') && bodies.length > 0 ? [200, bodies.pop() ?? ''] : undefined,

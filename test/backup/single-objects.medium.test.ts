@@ -40,7 +40,7 @@ async function contents({ rows }: BackedServer, database: string): Promise<reado
   return lines;
 }
 
-test('a database and tables come back under other names, next to the originals', async () => {
+test('a database and tables are restored under other names, next to the originals', async () => {
   await using server = await openBackedServer(new MemoryDisk(), ONE);
   const { rows } = server;
   await run(server, ...SHOP, `BACKUP DATABASE * TO ${TARGET}`);
@@ -77,7 +77,7 @@ test('a database and tables come back under other names, next to the originals',
   assert.deepEqual(await rows('SELECT * FROM extra.pay'), ['confidential']);
 });
 
-test('a partial backup has only its objects, and is never taken for a whole one', async () => {
+test('a partial backup has only the selected objects, and is never used as a full backup', async () => {
   const disk = new MemoryDisk();
   await using source = await openBackedServer(disk, ONE);
   await run(source, ...SHOP);

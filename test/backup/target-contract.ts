@@ -129,9 +129,9 @@ async function locksOut(open: OpenTarget): Promise<void> {
 
 export const targetContract = {
   'small files are kept and listed': keepsSmallFiles,
-  'large files are there once they are whole': keepsLargeFiles,
-  'of an abandoned file nothing is seen, and it can be written again': leavesNothingOfAbandoned,
-  'files grow, whoever writes them': growsFiles,
+  'a large file becomes visible only when it is complete': keepsLargeFiles,
+  'an abandoned file is not visible, and can be written again': leavesNothingOfAbandoned,
+  'a file can be extended, also by another writer': growsFiles,
   'a folder is removed with all that is in it': removesFolders,
-  'one process writes copies at a time': locksOut,
+  'only one process at a time gets the backup lock': locksOut,
 } as const;

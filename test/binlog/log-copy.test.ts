@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { LogCopy } from '../../binlog/index.ts';
 import { artificialRotate } from '../../binlog/serve/stream-events.ts';
 
-test('a copy of a file has its name, also where the checksum behind that begins with a digit', async () => {
+test('a copied binlog file keeps its name when the checksum of the ROTATE event begins with a digit', async () => {
   const names = new Set<string>();
   let digits = 0;
   for (let serverId = 1; serverId <= 200; serverId++) {

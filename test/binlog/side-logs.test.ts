@@ -27,7 +27,7 @@ async function eventsOf(log: string): Promise<readonly ReadEvent[]> {
   return [...readEvents(client.files().get(file) ?? assert.fail())];
 }
 
-test('MariaDB gets JSON as text, and collations and definitions that it knows', async () => {
+test('the binlog for MariaDB has JSON as text, and only collations and DDL that MariaDB supports', async () => {
   await run(
     'CREATE DATABASE d',
     'USE d',
@@ -51,7 +51,7 @@ test('MariaDB gets JSON as text, and collations and definitions that it knows', 
   await assert.rejects(eventsOf('mariadb'));
 });
 
-test('streams have each table once, definitions all of them, and points in common', async () => {
+test('with binlog_streams, the rows of each table go to one stream, and DDL goes to all streams', async () => {
   const tables = Array.from({ length: 6 }, (_, i) => `s${i}`);
   await run('SET GLOBAL binlog_streams = 3');
   for (const table of tables) await run(`CREATE TABLE ${table} (id INT PRIMARY KEY)`);

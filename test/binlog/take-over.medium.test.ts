@@ -15,7 +15,7 @@ async function filesIn(directory: string): Promise<ReadonlyMap<string, Buffer>> 
   return new Map(await Promise.all(names.map(async (name) => [name, await readFile(join(directory, name))] as const)));
 }
 
-test('it takes over from another writer, and the log goes on for everybody', async () => {
+test('a binlog node that lacks history catches up from another node, and writes identical files', async () => {
   const server = await openLoggedServer();
   const { binlog, openNode, directory, log } = server;
   const others = { log: binlog, areExpected: () => Promise.resolve(true) };
@@ -40,7 +40,7 @@ test('it takes over from another writer, and the log goes on for everybody', asy
   }
 });
 
-test('where nobody else has the log it stops, until RESET MASTER begins another one', async () => {
+test('a binlog node stops if its history is garbage collected and no other node has it, until RESET MASTER', async () => {
   const server = await openLoggedServer();
   const { binlog, openNode, log } = server;
   const gone = (): Promise<never> => Promise.reject(sqlErrors.binlogLoggingImpossible('nobody answers'));

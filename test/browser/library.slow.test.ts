@@ -34,7 +34,7 @@ afterEach(() => deepEqual(uncaught.splice(0), []));
 await page.goto(site.url);
 const library = await page.evaluateHandle<Library>("import('/browser.mjs')");
 
-test('queries, transactions, snapshots, forks, changes and templates', async () => {
+test('queries, transactions, resets, forks, change streams and templates work in a browser', async () => {
   const seen = await library.evaluate(async ({ prepared }) => {
     const fresh = prepared((db) =>
       db.run('CREATE TABLE item (id INT PRIMARY KEY, stock INT); INSERT INTO item VALUES (1, 3)'),
@@ -83,7 +83,7 @@ test('a snapshot moves between Node and the browser', async () => {
   deepEqual((await second.query('SELECT name FROM t')).rows, [{ name: 'Grüße😀' }]);
 });
 
-test('features that need a disk, a socket or a process say so', async () => {
+test('features that need a disk, a socket or a process fail with an explanation in a browser', async () => {
   const messages = await library.evaluate(async ({ Shoal, Snapshot }) => {
     const db = await Shoal.create();
     await db.run('CREATE TABLE t (id INT); SET GLOBAL local_infile = 1');
@@ -104,7 +104,7 @@ test('features that need a disk, a socket or a process say so', async () => {
   for (const message of messages) match(message, /not available in the browser build|in a browser/);
 });
 
-test('it runs in a web worker', async () => {
+test('the library runs in a web worker', async () => {
   const worker = `import { Shoal } from './browser.mjs';
     postMessage((await (await Shoal.create()).query('SELECT 6 * 7 AS n')).rows[0].n);`;
   await writeFile(join(directory, 'worker.mjs'), worker);

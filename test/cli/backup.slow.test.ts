@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { comesBack } from '../backup/comes-back.ts';
 
-test('a cluster comes back from a backup and its log, to the second', async () => {
+test('a cluster is restored to a given second from a full backup and a binlog backup', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'shoal-backup-'));
   try {
     await comesBack(join(directory, 'target'));
@@ -14,7 +14,7 @@ test('a cluster comes back from a backup and its log, to the second', async () =
   }
 });
 
-test('a cluster comes back from an encrypted backup and its log', async () => {
+test('a cluster is restored from encrypted full and binlog backups', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'shoal-backup-'));
   try {
     const [target, keyFile] = [join(directory, 'target'), join(directory, 'backup.key')];

@@ -91,7 +91,7 @@ after(async () => {
   await rm(directory, { recursive: true, force: true });
 });
 
-test('two stores join and take their share, one leaves, while clients on every gateway work and connect anew', async () => {
+test('regions rebalance without client errors when two stores join and one leaves', async () => {
   clients = new TransferClients({ urls, clients: 4, perConnection: 20 });
   const ports = await freePorts(2);
   for (const port of ports) {

@@ -53,7 +53,7 @@ after(async () => {
   await rm(directory, { recursive: true, force: true });
 });
 
-test('what one gateway defines and writes the other one sees', async () => {
+test('DDL and writes on one gateway are visible on the other', async () => {
   const [left, right] = [await connect(0), await connect(1)];
   await left.query('CREATE DATABASE d');
   await left.query('CREATE TABLE d.t (id INT PRIMARY KEY AUTO_INCREMENT, v INT)');
@@ -68,7 +68,7 @@ test('what one gateway defines and writes the other one sees', async () => {
   ]);
 });
 
-test('writers on two gateways wait for each other and find their deadlocks', async () => {
+test("writers on two gateways wait for each other's locks, and their deadlocks are detected", async () => {
   const [left, right] = [await connect(0), await connect(1)];
   await left.query('CREATE TABLE d.pair (id INT PRIMARY KEY, v INT)');
   await left.query('INSERT INTO d.pair VALUES (1, 0), (2, 0)');
@@ -90,7 +90,7 @@ test('writers on two gateways wait for each other and find their deadlocks', asy
   assert.ok(sum === 2 || sum === 20, `half a transaction: ${sum}`);
 });
 
-test('a store that is stopped and started keeps what was written, and gateways go on', async () => {
+test('a restarted store keeps its data, and the gateways reconnect to it', async () => {
   const [left] = [await connect(0)];
   const [store] = cluster.stores;
   assert.ok(store !== undefined);
@@ -104,7 +104,7 @@ test('a store that is stopped and started keeps what was written, and gateways g
   assert.deepEqual(rows, [[1], [2]]);
 });
 
-test('a placement driver that is killed and started again is found again', async () => {
+test('the cluster reconnects to a PD that was killed and restarted', async () => {
   const left = await connect(0);
   await cluster.pd.end('SIGKILL');
   const insert = left.query('INSERT INTO d.kept VALUES (3)');
@@ -114,7 +114,7 @@ test('a placement driver that is killed and started again is found again', async
   assert.deepEqual(rows, [[3]]);
 });
 
-test('stores and gateways know their place', async () => {
+test('stores and gateways report their location labels', async () => {
   const [left] = [await connect(0)];
   const [rows] = await left.query('SELECT LABEL FROM information_schema.tikv_store_status');
   assert.deepEqual(rows, [
@@ -181,7 +181,7 @@ test('a gateway is not healthy while the placement driver hangs', async () => {
   while ((await health())[0] !== 200);
 });
 
-test('what cannot work is refused with its reason', async () => {
+test('a directory or port in use and invalid flags are refused with the reason', async () => {
   const { pd, stores } = cluster;
   const [store] = stores;
   const address = `${pd.host}:${pd.port}`;

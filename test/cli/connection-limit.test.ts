@@ -13,7 +13,7 @@ function limitAt(openFiles: string): Promise<number> {
   return connectionLimit({ ...realEnv.disk, readFile: () => Promise.resolve(contents) }, 100_000, log);
 }
 
-test('clients leave files to the log and the engine', async () => {
+test('the connection limit reserves file descriptors for the Raft log and the storage engine', async () => {
   assert.equal(await limitAt('1024'), 768);
   assert.equal(await limitAt('300'), 150);
   assert.equal(await limitAt('1048576'), 100_000);

@@ -47,7 +47,7 @@ test('processes report their own failures', () => {
   ]);
 });
 
-test('a PD with the wrong data does not make the cluster itself look foreign', () => {
+test('requests that a PD with the wrong data refuses are not reported as a second problem', () => {
   const refusing = report('pd', 'p:1', { details: { current: { foreignRequests: 3 } } });
   assert.deepEqual(messages({ ...ASSESSED, problems: [problem('pd-wrong-cluster', '')] }, refusing), []);
 });

@@ -49,19 +49,19 @@ async function waits(strike: () => Promise<void>): Promise<number> {
   return tookMs;
 }
 
-test('the rows of a killed gateway are free soon', async () => {
+test('the row locks of a killed gateway are released within a bounded time', async () => {
   const tookMs = await waits(() => gateway(1).end('SIGKILL'));
   await gateway(1).start();
   assert.ok(tookMs < LIMIT_MS, `${tookMs} ms`);
 });
 
-test('so are those of one that hangs', async () => {
+test('the row locks of a hung gateway are released within a bounded time', async () => {
   const tookMs = await waits(async () => gateway(1).signal('SIGSTOP'));
   gateway(1).signal('SIGCONT');
   assert.ok(tookMs < LIMIT_MS, `${tookMs} ms`);
 });
 
-test('rows of a gateway that lives stay locked, however long', async () => {
+test('the row locks of an idle transaction on a live gateway do not expire', async () => {
   const [holder, other] = [await connect(1), await connect(0)];
   await holder.query('BEGIN');
   await holder.query('UPDATE d.t SET v = v + 100 WHERE id = 1');

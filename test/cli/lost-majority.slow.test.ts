@@ -59,7 +59,7 @@ async function idOf({ host, port }: Member): Promise<number> {
   return stores.find(({ address }) => address === `${host}:${port}`)?.storeId ?? assert.fail('a store of the cluster');
 }
 
-test('nothing is given up while every store lives', async () => {
+test('unsafe recovery changes nothing while every store is alive', async () => {
   const { code, text } = await ctl('recover', '--yes');
   assert.equal(code, 0);
   assert.match(text, /nothing to recover/);
@@ -69,7 +69,7 @@ test('nothing is given up while every store lives', async () => {
   assert.match(refused.problem, /is alive; unsafe recovery can remove only permanently lost stores/);
 });
 
-test('two stores of three are lost; the cluster goes on from the third, and they never come back', async () => {
+test('unsafe recovery continues from one of three stores, and the two lost stores cannot rejoin', async () => {
   const [kept, ...lost] = cluster.stores;
   assert.ok(kept !== undefined && lost.length === 2);
   const ids = await Promise.all(lost.map(idOf));

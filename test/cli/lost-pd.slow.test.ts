@@ -14,7 +14,7 @@ import { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { startCluster } from '../support/cluster-process.ts';
 import { startRole } from '../support/role-process.ts';
 
-test('a placement driver made anew from the stores knows the cluster, and repeats no timestamp', async () => {
+test('a PD that is rebuilt from the stores serves the cluster, and repeats no timestamp', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'shoal-lost-'));
   const cluster = await startCluster({ stores: 2, gateways: 1, directory });
   const { pd, stores, gateways } = cluster;

@@ -89,7 +89,7 @@ async function isWhole(): Promise<void> {
   await sql.query('ADMIN CHECK TABLE d.t');
 }
 
-test('a spare store gets the replicas of one that stays away', async () => {
+test('the replicas of a store that is down move to a spare store', async () => {
   // Which store holds what depends on the order in which they joined.
   const lost = await busiestStore(cluster);
   away = lost;
@@ -101,7 +101,7 @@ test('a spare store gets the replicas of one that stays away', async () => {
   await isWhole();
 });
 
-test('an empty disk takes the place of a lost one at its address', async () => {
+test('an empty store replaces a lost one at the same address', async () => {
   const lost = cluster.stores.find((store) => store !== away) as Member;
   await lost.end('SIGKILL');
   await rm(join(cluster.directory, lost.name), { recursive: true });

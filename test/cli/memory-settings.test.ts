@@ -37,7 +37,7 @@ test('every role fits into the smallest budget that it accepts', () => {
   assert.throws(() => settle('start', 1024, budget(1025)), /more than the 1024 MiB of this machine or container/);
 });
 
-test('the keys of single parts override the budget', () => {
+test('the memory settings of individual components override the memory budget', () => {
   const parts = {
     limits: { 'memory-budget-mb': 4096, 'statement-memory-mb': 512, 'server-memory-mb': 600 },
     store: { 'range-cache-mb': 85, 'block-cache-mb': 43 },

@@ -40,7 +40,7 @@ test('separators are escaped, and NULL differs from its spelling', () => {
   assert.equal(encodeRows(rows).toString(), 'a\\\tb\\\n\t\\N\t\\\\N\t\n');
 });
 
-test('only values that are not real strings or doubles get a type', () => {
+test('migrated JSON gets explicit types only for values that are not real strings or doubles', () => {
   const document = '{"a b": [1.50, 1.5, 2.0, "2020-01-01"], "c": {}, "d": "2020-01-01"}';
   assert.deepEqual(typedJsonExpression(document, '"$.d"'), {
     sql: `JSON_SET(CAST('${document}' AS JSON), '$."a b"[0]', 1.50, '$."a b"[3]', CAST('2020-01-01' AS DATE))`,
@@ -57,7 +57,7 @@ test('the replication filter matches names literally', () => {
   );
 });
 
-test('the way back of a second migration still includes the first', () => {
+test('the reverse replication filter of a second migration still includes the first migration', () => {
   const first = { databases: ['a'], excluded: ['a.log', 'root@localhost'], hasAccounts: true };
   const second = { databases: [], excluded: ['a', 'c', 'root@localhost', 'app@%'], hasAccounts: true };
   assert.deepEqual(unionOf(first, second), {

@@ -30,7 +30,7 @@ async function readWhatHasArrived(): Promise<void> {
   await setImmediate();
 }
 
-test('a store that is stopped holds statements up for a bounded time, once', async () => {
+test('a hung store delays at most two statements, for a bounded time', async () => {
   const cluster = await startCluster({ stores: 3, gateways: 1 });
   try {
     const gateway = cluster.gateways[0]!;
@@ -58,7 +58,7 @@ test('a store that is stopped holds statements up for a bounded time, once', asy
   }
 });
 
-test("one account's storm is in the way of another's statements like a statement or two", async () => {
+test('a flood of statements in one resource group delays another group by only a few statements', async () => {
   const server = await startServer();
   try {
     const root = await connect(server.url);

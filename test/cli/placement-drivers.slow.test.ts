@@ -70,7 +70,7 @@ after(async () => {
   await rm(directory, { recursive: true, force: true });
 });
 
-test('writes go on when the leading driver is killed, and when the next one stops for a while', async () => {
+test('writes continue when the PD leader is killed, and when the next leader hangs', async () => {
   const { driver: first } = await leadingDriver(cluster);
   await first.end('SIGKILL');
   await insert();
@@ -86,7 +86,7 @@ test('writes go on when the leading driver is killed, and when the next one stop
   await insert();
 });
 
-test('one joins with the words PD has for it, one is removed, and its process is told', async () => {
+test('a PD member joins with --join and another is removed, without losing writes', async () => {
   const [port = 0] = await freePorts(1);
   const address = `127.0.0.1:${port}`;
   const [, , third] = cluster.drivers;
@@ -117,7 +117,7 @@ test('one joins with the words PD has for it, one is removed, and its process is
   assert.deepEqual(rows, [[nextId - 1]]);
 });
 
-test('what contradicts itself, or would forget promises, is refused with the way out', async () => {
+test('PD refuses contradictory flags and the restart of a wiped member, and names the remedy', async () => {
   const [port = 0] = await freePorts(1);
   const address = `127.0.0.1:${port}`;
   const fresh = ['--addr', address, '--data-dir', join(directory, 'fresh')];

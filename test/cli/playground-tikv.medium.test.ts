@@ -38,7 +38,7 @@ function playground(...args: readonly string[]): string {
   return stderr;
 }
 
-test('without the programs, the playground says where to get them', () => {
+test('without the TiKV and PD binaries, the playground says where to get them', () => {
   assert.match(
     playground('--tikv', '--data-dir', join(root, 'none')),
     /no executable pd-server or tikv-server in the PATH.*tiup install/s,

@@ -34,7 +34,7 @@ after(async () => {
   await rm(directory, { recursive: true, force: true });
 });
 
-test('it serves SQL, and every process reports mutual TLS', async () => {
+test('a playground with TLS serves SQL, and every process reports mutual TLS', async () => {
   const sql = 'CREATE DATABASE d; CREATE TABLE d.t (a INT); INSERT INTO d.t VALUES (41); SELECT a + 1 FROM d.t';
   assert.match(await shoal('shell', `--port=${playground.part('sql-1').port}`, '-e', sql), /42/);
   for (const { name, statusPort } of playground.parts) {

@@ -72,7 +72,7 @@ test('each role is a process of its own, and every gateway serves', async () => 
   assert.deepEqual(await rowsOf(right, 'SELECT id FROM d.t ORDER BY id'), [[1], [2]]);
 });
 
-test('ctl tells of members, stores, regions and settings, and changes them', async () => {
+test('ctl shows and changes members, stores, regions and settings', async () => {
   const members = JSON.parse(await ctl('members', '--json')) as { readonly isLeader: boolean }[];
   assert.deepEqual(
     members.map(({ isLeader }) => isLeader),
@@ -95,7 +95,7 @@ test('ctl tells of members, stores, regions and settings, and changes them', asy
   );
 });
 
-test('SQL tells the same of every process', async () => {
+test('cluster_info lists every process, and SQL shows the state of stores and placement', async () => {
   const sql = await connect('sql-1');
   const info = await rowsOf(
     sql,
@@ -120,7 +120,7 @@ test('SQL tells the same of every process', async () => {
   assert.deepEqual(await rowsOf(sql, "SHOW PLACEMENT LIKE 'TABLE%'"), []);
 });
 
-test('scheduling is set in SQL as by ctl, and every process knows it', async () => {
+test('a PD setting changed by SET CONFIG is visible to ctl and to the other gateway', async () => {
   const [left, right] = [await connect('sql-1'), await connect('sql-2')];
   await left.query('SET CONFIG pd `schedule.leader-schedule-limit` = 7');
   assert.deepEqual(await rowsOf(right, "SHOW CONFIG WHERE Name = 'schedule.leader-schedule-limit'"), [
@@ -131,7 +131,7 @@ test('scheduling is set in SQL as by ctl, and every process knows it', async () 
   await assert.rejects(left.query('SET CONFIG tikv x = 1'), /cannot be reconfigured at run time/);
 });
 
-test('a stopping gateway turns unready and lets a transaction end; its command brings it back', async () => {
+test('a stopping gateway turns unready, lets a transaction finish, and restarts with the printed command', async () => {
   const { host, statusPort, pid } = playground.part('sql-2');
   const busy = await connect('sql-2');
   const idle = await connect('sql-2');
@@ -154,7 +154,7 @@ test('a stopping gateway turns unready and lets a transaction end; its command b
   await ended;
 });
 
-test('what cannot be had is refused with the reason', async () => {
+test('the playground refuses an invalid store count or base port with the reason', async () => {
   const refused = (...words: readonly string[]): Promise<unknown> =>
     run(process.execPath, [mainScript, 'playground', '--data-dir', directory, ...words]);
   await assert.rejects(refused('--store', '0'), /--store 0: the count must be from 1 to 20/);

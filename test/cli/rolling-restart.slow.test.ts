@@ -23,7 +23,7 @@ before(async () => {
 
 after(() => cluster.stop());
 
-test('gateways and stores restart one after the other under load', async () => {
+test('a rolling restart of gateways and stores under load causes no unexpected errors or wrong balances', async () => {
   const clients = new TransferClients({ urls, clients: CLIENTS });
   for (const member of [...cluster.gateways, ...cluster.stores]) {
     const before = clients.transfers;

@@ -49,7 +49,7 @@ function shell(input: string | Buffer, ...args: readonly string[]): Promise<Outc
   return shoal(['shell', '-P', String(server.sqlPort), 'shop', ...args], input);
 }
 
-test('the flags of the mysql client, URLs and sockets', async () => {
+test('the shell connects with the flags of the mysql client, a URL or a Unix socket', async () => {
   const port = String(server.sqlPort);
   for (const login of [
     ['-h', '127.0.0.1', '-P', port, '-u', 'app', '-pp@ss', '-D', 'shop'],
@@ -93,7 +93,7 @@ test('LOAD DATA LOCAL reads a file of the client', async () => {
   });
 });
 
-test('warnings stay out of the data', async () => {
+test('warnings are not mixed into the result output', async () => {
   const outcome = await shell('SELECT 1/0 AS a', '--format=jsonl', '--show-warnings');
   deepEqual(outcome, { code: 0, out: '{"a":null}\n', err: 'Warning (Code 1365): Division by 0\n' });
 });

@@ -42,7 +42,7 @@ test('widths count CJK and emoji twice, and combining marks not at all', () => {
   deepEqual(Object.fromEntries(Object.keys(widths).map((text) => [text, widthOf(text)])), widths);
 });
 
-test('CSV tells NULL from the empty string', () => {
+test('CSV distinguishes NULL from the empty string', () => {
   equal(formatted('csv'), 'id,id,doc\n18446744073709551615,"a,""b""|\nc","{""k"": 1}"\n007,"",\n');
   equal(formatted('csv', []), 'id,id,doc\n');
 });
@@ -70,7 +70,7 @@ test('a table escapes control characters, and widens for a later batch', () => {
   deepEqual(lines.slice(3), ['|  1 | a  | NULL |', '|  2 | \\x1b[J | NULL |', '+----+--------+------+', '']);
 });
 
-test('commands are told from SQL', () => {
+test('shell commands are distinguished from SQL', () => {
   const commandIn = (line: string): string => line.slice(0, commandAt(line, ';'));
   for (const line of ['use shop', "source it's #1.sql", '\\s', 'EXIT', 'status -- now']) equal(commandIn(line), line);
   equal(commandIn('source a.sql; DO 1'), 'source a.sql');

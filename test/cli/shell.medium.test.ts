@@ -43,7 +43,7 @@ async function shell(
   return { code, output };
 }
 
-test('a script on standard input, statements over several lines', async () => {
+test('the shell runs a script with multi-line statements from standard input', async () => {
   const { code, output } = await shell(
     ['shop'],
     'SELECT *\nFROM item;\nDELIMITER //\nSELECT ";" AS a//\nDELIMITER ;\nSELECT 3 AS b\\G\nSELECT 2',
@@ -53,7 +53,7 @@ test('a script on standard input, statements over several lines', async () => {
   equal(code, 0);
 });
 
-test('tables, and rows one below the other', async () => {
+test('the shell prints results as tables or in vertical format', async () => {
   const { output } = await shell([
     'shop',
     '--table',

@@ -114,7 +114,7 @@ test('SQL and the metrics show the parts of the memory budget', async () => {
   assert.equal(Math.ceil((100 * limits.reduce((sum, bytes) => sum + bytes)) / budget), 100);
 });
 
-test('a second process on the same directory is refused by name', async () => {
+test('a second process on the same data directory is refused with the process id of the first', async () => {
   const { code, output } = await startOnceMore();
   assert.equal(code, 1);
   assert.match(output, /in use by another process/);
@@ -138,7 +138,7 @@ test('a clean stop and a start on the same directory keep the data', async () =>
   await again.end();
 });
 
-test('a stop does not wait for statements without end', async () => {
+test('shutdown does not wait for statements that never finish', async () => {
   const [busy, asking] = [await createConnection(server.url), await createConnection(server.url)];
   for (const connection of [busy, asking]) connection.on('error', () => undefined);
   const endless = assert.rejects(busy.query("SELECT BENCHMARK(1000000000000, SHA2('a', 256))"));
@@ -160,7 +160,7 @@ test('a directory of a newer format is refused', async () => {
   assert.match(output, /newer/);
 });
 
-test('an occupied port is refused by number', (context) =>
+test('a port in use is refused, and the error names the port', (context) =>
   withDirectory(async (directory) => {
     const occupant = createServer();
     context.after(() => occupant.close());

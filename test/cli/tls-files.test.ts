@@ -24,7 +24,7 @@ test('the certificate is made once, and a damaged one is named', async () => {
   }
 });
 
-test('the key for passwords is made once, with its public half beside it', async () => {
+test('the RSA key pair for password exchange is generated only once', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'shoal-tls-'));
   const load = () => passwordKeyIn(realEnv.disk, directory);
   try {

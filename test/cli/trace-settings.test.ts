@@ -15,7 +15,7 @@ function settingsWith(variables: Record<string, string>, config = {}) {
   return { ...settings, warnings };
 }
 
-test('the endpoint for traces is used as it is, unless the configuration names one', () => {
+test('OTEL_EXPORTER_OTLP_TRACES_ENDPOINT is used unchanged, unless the configuration names an endpoint', () => {
   const variables = { OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: 'http://own/spans' };
   equal(settingsWith({}).url, 'http://base/v1/traces');
   equal(settingsWith(variables).url, 'http://own/spans');
@@ -33,7 +33,7 @@ test('resource attributes are decoded, and OTEL_SERVICE_NAME wins', () => {
   equal(settingsWith({ ...variables, OTEL_SERVICE_NAME: 'named' }).attributes?.['service.name'], 'named');
 });
 
-test('samplers', () => {
+test('OTEL_TRACES_SAMPLER selects the sampler, and a configured ratio overrides it', () => {
   for (const [name, ratio, isParentBased] of [
     ['always_off', 0, false],
     ['traceidratio', 0.25, false],

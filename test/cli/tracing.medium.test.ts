@@ -32,7 +32,7 @@ function spansIn({ resourceSpans }: ExportedSpans): CollectedSpan[] {
   });
 }
 
-test('a statement leaves one trace, below that of its client, through gateway, store and raft', async () => {
+test("a statement produces one trace under its client's span, across gateway, store and Raft", async () => {
   const collected: CollectedSpan[] = [];
   const collector = createServer((request, response) => {
     const chunks: Buffer[] = [];

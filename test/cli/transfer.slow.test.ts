@@ -81,7 +81,7 @@ test('a file becomes a table in one step, and the command shows what it chose', 
   assert.deepEqual(await rowsOf('TABLE test.My_items'), [[1, '01067']]);
 });
 
-test('standard input, as an account that may only create and insert', async () => {
+test('an account with only CREATE and INSERT can import from standard input', async () => {
   await connection.query("CREATE USER loader IDENTIFIED BY 'secret'; GRANT CREATE, INSERT ON d.* TO loader");
   const args = [
     'import',

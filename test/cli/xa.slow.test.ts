@@ -70,7 +70,7 @@ async function finishThree(sql: Connection): Promise<void> {
   assert.deepEqual(await loggedXa(sql), events);
 }
 
-test('a single server', async (t) => {
+test('prepared XA transactions survive kill -9 of a single server', async (t) => {
   const first = await startServer();
   t.after(() => first.stop());
   await prepareThree(await connect(first.url));
@@ -83,7 +83,7 @@ test('a single server', async (t) => {
   }
 });
 
-test('a cluster whose gateway dies first, and then every other process', async (t) => {
+test('prepared XA transactions survive kill -9 of their gateway, and then of the whole cluster', async (t) => {
   const cluster = await startCluster({ stores: 1, gateways: 2, binlogs: 1 });
   t.after(() => cluster.stop());
   const [dying, other] = cluster.gateways;

@@ -15,7 +15,7 @@ async function take(changes: AsyncIterable<Change>, count: number): Promise<read
 
 const plain = ({ kind, table, before, after }: Change) => [kind, table, before ?? null, after ?? null];
 
-test('whole transactions, in their order, by the tables of their time', async () => {
+test('changes() yields committed changes in order, with the columns that the table had at the time', async () => {
   await using db = await Shoal.create();
   await db.run('CREATE TABLE item (id INT PRIMARY KEY, price DECIMAL(5,2)); INSERT INTO item VALUES (1, 3.2)');
   const changes = db.changes();
@@ -34,7 +34,7 @@ test('whole transactions, in their order, by the tables of their time', async ()
   equal(taken[0]?.transaction, taken[1]?.transaction);
 });
 
-test('a token goes on exactly behind its change, in the middle of a transaction too', async () => {
+test('changes() resumes right after the change of a token, also in the middle of a transaction', async () => {
   await using db = await Shoal.create();
   await db.run('CREATE TABLE item (id INT PRIMARY KEY)');
   const changes = db.changes();
@@ -49,7 +49,7 @@ test('a token goes on exactly behind its change, in the middle of a transaction 
   await rejects(take(db.changes({ from: 'yesterday' }), 1), /not a valid change token/);
 });
 
-test('partitions do not show', async () => {
+test('changes() reports partitioned rows under their table, and nothing for repartitioning', async () => {
   await using db = await Shoal.create();
   await db.run('CREATE TABLE item (id INT, v INT) PARTITION BY HASH (id) PARTITIONS 3; INSERT INTO item VALUES (1, 1)');
   const changes = db.changes();
@@ -64,7 +64,7 @@ test('partitions do not show', async () => {
   ]);
 });
 
-test('closing the database ends the loop', async () => {
+test('closing the database ends the iteration over changes()', async () => {
   const db = await Shoal.create();
   const taken = take(db.changes(), 1);
   await db.query('SELECT 1');

@@ -11,7 +11,7 @@ async function untilAvailable(db: Shoal): Promise<void> {
   }
 }
 
-it('a database in a program has columnar copies, too', async () => {
+it('an embedded database supports columnar replicas', async () => {
   await using db = await Shoal.create();
   await db.run('create table t (id int primary key, a int, s varchar(20))');
   await db.query('insert into t values (1, 10, ?), (2, 20, ?), (3, 30, ?)', ['x', 'y', 'x']);

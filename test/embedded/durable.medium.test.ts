@@ -9,7 +9,7 @@ import { createConnection, createPool, type RowDataPacket } from 'mysql2/promise
 import { Shoal } from '../../embedded/index.ts';
 import { startServer } from '../support/server-process.ts';
 
-test('what is written stays, for other programs and for a server', async () => {
+test('a data directory keeps its rows when an embedded database and a server open it in turn', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'shoal-durable-'));
   const dataDir = join(directory, 'data');
   const db = await Shoal.create({ dataDir, database: 'shop' });
@@ -32,7 +32,7 @@ test('what is written stays, for other programs and for a server', async () => {
 const idsOf = async (db: Shoal): Promise<unknown[]> =>
   (await db.query<{ id: number }>('SELECT id FROM item ORDER BY id')).rows.map(({ id }) => id);
 
-test('a copy of it lives in memory, and it goes back to a snapshot for good', async () => {
+test('a fork of a durable database is independent, and a reset to a snapshot survives a restart', async () => {
   const dataDir = await mkdtemp(join(tmpdir(), 'shoal-durable-'));
   const db = await Shoal.create({ dataDir });
   await db.run(
@@ -69,7 +69,7 @@ test('a copy of it lives in memory, and it goes back to a snapshot for good', as
   await rm(dataDir, { recursive: true });
 });
 
-test('a new directory begins with a snapshot, a used one goes on', async () => {
+test('a snapshot initializes a new data directory, but does not overwrite a used one', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'shoal-durable-'));
   const template = await Shoal.create();
   await template.run('CREATE TABLE item (id INT PRIMARY KEY); INSERT INTO item VALUES (7)');
@@ -90,7 +90,7 @@ test('a new directory begins with a snapshot, a used one goes on', async () => {
   await rm(directory, { recursive: true });
 });
 
-test("a server's binary log goes on while a program has its data", async () => {
+test("a server's binlog continues after embedded use of its directory, and restarts after a reset", async () => {
   const directory = await mkdtemp(join(tmpdir(), 'shoal-durable-'));
   const dataDir = join(directory, 'data');
   /** Starts a server, runs a statement and returns the contents of its binlog. */

@@ -30,7 +30,7 @@ for (let i = 0; i < ${TESTS / WORKERS}; i++) {
 }
 `;
 
-test('500 tests over four workers', async () => {
+test('500 tests with embedded databases pass on four workers and leave no files', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'shoal-suite-'));
   const files = Array.from({ length: WORKERS }, (_, i) => `worker-${i}.test.mjs`);
   for (const file of files) await writeFile(join(directory, file), SUITE);

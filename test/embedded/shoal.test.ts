@@ -17,7 +17,7 @@ async function stockOf(db: Pick<Shoal, 'query'>, name: string): Promise<unknown>
   return (await db.query('SELECT stock FROM item WHERE name = ?', [name])).rows[0]?.['stock'];
 }
 
-test('values come and go as with mysql2', async () => {
+test('parameters and results have the same JavaScript types as in mysql2', async () => {
   const db = await Shoal.create();
   await db.run(
     'CREATE TABLE v (i BIGINT, d DECIMAL(9,2), t DATETIME(3), b BLOB, j JSON, e ENUM("x","y"), f BIT(9), s TEXT)',
@@ -42,7 +42,7 @@ test('values come and go as with mysql2', async () => {
   await db.close();
 });
 
-test('a list fills IN, an empty one finds nothing', async () => {
+test('an array parameter expands in IN, and an empty array matches no row', async () => {
   const db = await Shoal.create();
   await db.run(ITEMS);
   const count = async (list: readonly string[]) =>
@@ -66,7 +66,7 @@ test('a transaction commits, or leaves nothing behind', async () => {
   await db.close();
 });
 
-test('sessions lock each other out', async () => {
+test('a row lock of one session blocks another session until the rollback', async () => {
   const db = await Shoal.create();
   await db.run(ITEMS);
   await using one = await db.session();
@@ -77,7 +77,7 @@ test('sessions lock each other out', async () => {
   equal((await other.query("SELECT * FROM item WHERE name = 'tea' FOR UPDATE NOWAIT")).rows.length, 1);
 });
 
-test('a fork and its origin go their own ways', async () => {
+test('writes to a fork and to its origin do not affect each other', async () => {
   const db = await Shoal.create();
   await db.run(ITEMS);
   const fork = await db.fork();
@@ -88,7 +88,7 @@ test('a fork and its origin go their own ways', async () => {
   await Promise.all([db.close(), fork.close()]);
 });
 
-test('reset goes back, and a pool goes on', async () => {
+test('reset() restores a snapshot, and an open pool keeps working', async () => {
   const db = await Shoal.create();
   await db.run(ITEMS);
   const filled = await db.snapshot();
@@ -103,7 +103,7 @@ test('reset goes back, and a pool goes on', async () => {
   await db.close();
 });
 
-test('a snapshot goes through a file', async () => {
+test('a snapshot can be saved to a file and loaded again', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'shoal-snapshot-'));
   const db = await Shoal.create({ database: 'shop' });
   await db.run(ITEMS);
@@ -147,7 +147,7 @@ test('a new database announces MySQL 8.4, and an older one 8.0 until that is cha
   deepEqual(await announced(reopened), [{ version: '8.4', ran: 1 }]);
 });
 
-test('twenty transactions over a pool of five', async () => {
+test('twenty concurrent transactions on a pool of five connections lose no update', async () => {
   const db = await Shoal.create();
   await db.run(ITEMS);
   const pool = createPool({ ...db.mysql2, connectionLimit: 5 });
@@ -166,7 +166,7 @@ test('twenty transactions over a pool of five', async () => {
   await db.close();
 });
 
-test('after close everything says so, and closing twice is fine', async () => {
+test('a closed database refuses queries and forks, and a second close() succeeds', async () => {
   const db = await Shoal.create();
   await db.close();
   await db.close();
@@ -174,7 +174,7 @@ test('after close everything says so, and closing twice is fine', async () => {
   await rejects(db.fork(), /the database is closed/);
 });
 
-test('closing cuts clients of the port, too', async () => {
+test('close() also disconnects TCP clients', async () => {
   const db = await Shoal.create();
   const { url } = await db.listen();
   const connection = await createConnection(url);
@@ -185,7 +185,7 @@ test('closing cuts clients of the port, too', async () => {
   await rejects(createConnection(url), { code: 'ECONNREFUSED' });
 });
 
-test('a fork has nothing of open transactions, their locks neither', async () => {
+test('a fork has neither the writes nor the locks of open transactions', async () => {
   const db = await Shoal.create();
   await db.run(ITEMS);
   await using writer = await db.session();

@@ -83,7 +83,7 @@ test("mysql2's placeholders for rows, assignments and identifiers", async () => 
   await rejects(db.query('SELECT ?? FROM item', [{}]), /takes a name/);
 });
 
-test('wrong arguments are refused with the right form', async () => {
+test('invalid arguments are refused with a message that shows the correct call', async () => {
   const query = db.query.bind(db) as (...args: readonly unknown[]) => Promise<unknown>;
   await rejects(query('SELECT ?', 1), { name: 'TypeError', message: /must be an array/ });
   await rejects(query('SELECT :id', { id: 1 }), /must be an array/);

@@ -45,7 +45,7 @@ test('NOW() and defaults follow faked time, and nothing stalls', async (context)
   await db.close();
 });
 
-test('a loop of statements lets the rest of the program have its turn', async () => {
+test('a loop of statements yields to the event loop', async () => {
   await using db = await Shoal.create();
   await db.run('CREATE TABLE job (id INT PRIMARY KEY, done BOOL); INSERT INTO job VALUES (1, FALSE)');
   const worker = createPool(db.mysql2);
@@ -57,7 +57,7 @@ test('a loop of statements lets the rest of the program have its turn', async ()
   await worker.end();
 });
 
-test('with a seed every run draws the same', async () => {
+test('the same seed gives the same results of RAND() and RANDOM_BYTES()', async () => {
   const draw = async (seed: number) => {
     await using db = await Shoal.create({ seed });
     return (await db.query('SELECT RAND() AS r, RAND() AS s, UUID_SHORT() > 0 AS u, HEX(RANDOM_BYTES(4)) AS b')).rows;
@@ -66,7 +66,7 @@ test('with a seed every run draws the same', async () => {
   notEqual(JSON.stringify(await draw(7)), JSON.stringify(await draw(8)));
 });
 
-test('a deadlock rolls the transaction back, a time-out the statement', async () => {
+test('an injected deadlock rolls back the transaction, and a lock wait timeout only the statement', async () => {
   await using db = await Shoal.create();
   await db.run('CREATE TABLE item (id INT PRIMARY KEY)');
   const pool = createPool(db.mysql2);
@@ -84,7 +84,7 @@ test('a deadlock rolls the transaction back, a time-out the statement', async ()
   await pool.end();
 });
 
-test('a lost connection leaves nothing, a lost answer what was committed', async () => {
+test('an injected connection loss discards the write, and a lost response leaves it committed', async () => {
   await using db = await Shoal.create();
   await db.run('CREATE TABLE item (id INT PRIMARY KEY)');
   const pool = createPool(db.mysql2);
@@ -98,7 +98,7 @@ test('a lost connection leaves nothing, a lost answer what was committed', async
   await pool.end();
 });
 
-test('on a slow disk a commit takes its time', async () => {
+test('an injected disk delay slows down a commit', async () => {
   await using db = await Shoal.create();
   await db.run('CREATE TABLE item (id INT PRIMARY KEY)');
   db.faults.slowDisk(60);
@@ -107,7 +107,7 @@ test('on a slow disk a commit takes its time', async () => {
   equal(performance.now() - startedMs >= 59, true);
 });
 
-test('a process ends with its work, not with its databases', async () => {
+test('open databases, pools and listeners do not keep the process alive', async () => {
   const output = await run(`
     import { createRequire } from 'node:module';
     const db = await Shoal.create();
@@ -119,7 +119,7 @@ test('a process ends with its work, not with its databases', async () => {
   equal(output, '[ { slept: 0 } ]\n');
 });
 
-test('four workers prepare once, and again when a file changes', async () => {
+test('prepared() runs its setup once for four workers, and again when an input file changes', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'shoal-prepared-'));
   await writeFile(join(directory, 'package.json'), '{}');
   await rm(join(directory, 'node_modules'), { recursive: true, force: true });

@@ -75,7 +75,7 @@ test('a header may consist of years or dates, and may be absent', async () => {
     assert.equal((await db.import(Buffer.from(`${line}\ny,1,2\n`), { table: 't', dryRun: true })).header, header);
 });
 
-test('an ambiguous file names the option that decides', async () => {
+test('the error for an ambiguous file names the option that resolves it', async () => {
   const dates = 'a,day\nx,01/01/2024\ny,01/02/2024\n';
   await refuses(dates, /^line 3: "01\/02\/2024" in column "day" .* \{ dateOrder: 'dmy' \} or \{ dateOrder: 'mdy' \}/);
   assert.equal((await imported(db, dates, { dateOrder: 'dmy' })).rows[1]?.[1], '2024-02-01');
@@ -119,7 +119,7 @@ test('JSON keeps long numbers, empty strings and nested values', async () => {
   ]);
 });
 
-test('the dates of a workbook, and its limits', async () => {
+test('dates of a workbook are converted, and oversized or damaged workbooks are refused', async () => {
   const cells = '<row><c s="1"><v>45366.5</v></c><c s="2"><v>1.5</v></c><c><v>19.989999999999998</v></c></row>';
   assert.deepEqual((await imported(db, workbook(cells))).rows, [['2024-03-15 12:00:00', '36:00:00', '19.99']]);
   assert.equal((await imported(db, workbook(cells, { is1904: true }))).rows[0]?.[0], '2028-03-16 12:00:00');

@@ -24,7 +24,7 @@ function csv(usual: string, last: string): string {
   return `a,b,c,padding\r\n${`${usual},${QUOTED}\r\n`.repeat(COUNT)}${last},${QUOTED}\r\n`;
 }
 
-test('a late value changes the type instead of being changed by it', async () => {
+test('a value late in a large file widens the inferred type instead of being altered', async () => {
   const { types, rows, rowCount } = await imported(db, csv('1,2,2024-01-02', '1.25,007,2024-01-02 03:04:05'));
   assert.deepEqual(types, ['DECIMAL(18,2)', 'VARCHAR(255)', 'DATETIME', 'TEXT']);
   assert.deepEqual([rowCount, rows.length], [COUNT + 1, COUNT + 1]);
@@ -32,7 +32,7 @@ test('a late value changes the type instead of being changed by it', async () =>
   assert.ok(rows.every((row) => row[3] === PADDING));
 });
 
-test('a late value decides the date order and the encoding', async () => {
+test('a value late in a large file decides the date order and the encoding', async () => {
   const { rows, encoding } = await imported(
     db,
     iconv.encode(csv('1,x,01/02/2024', '2,Käse,13/02/2024'), 'windows-1252'),
@@ -40,7 +40,7 @@ test('a late value decides the date order and the encoding', async () => {
   assert.deepEqual([encoding, rows[0]?.[2], rows.at(-1)?.[1]], ['windows-1252', '2024-02-01', 'Käse']);
 });
 
-test('a late key of JSON becomes a column', async () => {
+test('a JSON key that first appears late in a large file becomes a column', async () => {
   const record = JSON.stringify({ text: PADDING });
   const { rows } = await imported(db, `[${`${record},`.repeat(COUNT)}{"late":1}]`);
   assert.deepEqual([rows.length, rows[0], rows.at(-1)], [COUNT + 1, [PADDING, null], [null, '1']]);

@@ -51,7 +51,7 @@ const VARIANTS: Readonly<Record<string, readonly [data: string | Uint8Array | UR
 };
 
 for (const [name, [data, options]] of Object.entries(VARIANTS)) {
-  test(`the same table from ${name}`, async () => {
+  test(`importing ${name} gives the expected columns, types and rows`, async () => {
     const { columns, types, rows } = await imported(db, data, options);
     assert.deepEqual(
       [columns.map((column) => column.name).join(), types, rows],

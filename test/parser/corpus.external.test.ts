@@ -11,7 +11,7 @@ import { parse } from '../../parser/parse.ts';
 import { splitScript } from '../../parser/split-script.ts';
 import { externalData } from '../support/external-data.ts';
 
-test('what drivers, ORMs and change-data tools send', () => {
+test('the statements of drivers, ORMs and CDC tools parse', () => {
   const sets = JSON.parse(
     readFileSync(externalData('conformance/statements/driver-statements.json'), 'utf8'),
   ) as Record<string, string[]>;
@@ -20,7 +20,7 @@ test('what drivers, ORMs and change-data tools send', () => {
   }
 });
 
-test('dumps', () => {
+test('the Chinook and Sakila dumps parse', () => {
   for (const file of ['chinook.sql', 'sakila-schema.sql', 'sakila-data.sql']) {
     const statements = [...splitScript(readFileSync(externalData('data', file)))];
     assert.ok(statements.length > 20, file);
@@ -42,7 +42,7 @@ function* records(text: string): Generator<string> {
   }
 }
 
-test('the sqllogictest sample', () => {
+test('every statement of the sqllogictest sample parses', () => {
   const root = externalData('conformance/slt');
   let count = 0;
   for (const file of readdirSync(root, { recursive: true, encoding: 'utf8' })) {

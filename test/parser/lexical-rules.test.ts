@@ -63,7 +63,7 @@ test('hex and bit literals are bytes', () => {
   for (const name of ['0x', '0b', '0X1', '1a', '0b12', '1e']) assert.equal(expression(name).kind, 'column', name);
 });
 
-test('after a dot digits begin a name', () => {
+test('digits after the dot of a qualified name begin an identifier', () => {
   const node = expression('t.1e5');
   assert.ok(node.kind === 'column');
   assert.equal(node.name.name, '1e5');
@@ -71,7 +71,7 @@ test('after a dot digits begin a name', () => {
   assert.equal(expression('t.select').kind, 'column');
 });
 
-test('string escapes', () => {
+test('escape sequences and doubled quotes in strings are decoded as in MySQL', () => {
   assert.equal(stringOf(String.raw`'\0\b\n\r\t\Z\\\'\"\q'`), '\0\b\n\r\t\x1a\\\'"q');
   assert.equal(stringOf(String.raw`'a\%b\_c'`), String.raw`a\%b\_c`);
   assert.equal(stringOf(`'it''s "x"'`), `it's "x"`);
@@ -83,7 +83,7 @@ test('string escapes', () => {
   assert.equal(stringOf(String.raw`'\日'`), '日');
 });
 
-test('NO_BACKSLASH_ESCAPES and ANSI_QUOTES', () => {
+test('NO_BACKSLASH_ESCAPES keeps backslashes, and ANSI_QUOTES makes double quotes delimit names', () => {
   assert.equal(stringOf(String.raw`'a\'`, { noBackslashEscapes: true }), 'a\\');
   assert.equal(stringOf(String.raw`'a\n'`, { noBackslashEscapes: true }), 'a\\n');
   const name = expression(String.raw`"a""\b"`, { ansiQuotes: true });
@@ -97,7 +97,7 @@ test('quoted names keep backslashes and undouble quotes', () => {
   assert.equal(name.name.name, 'a`b\\');
 });
 
-test('introducers, national strings and bytes that are no UTF-8', () => {
+test('literals keep their introducer, their N prefix and bytes that are invalid UTF-8', () => {
   const latin = parseExpression(Buffer.from("_latin1'\xe9'", 'latin1'));
   assert.ok(latin.kind === 'string');
   assert.equal(latin.charset, 'latin1');
@@ -114,7 +114,7 @@ test('introducers, national strings and bytes that are no UTF-8', () => {
   assert.equal(column.kind, 'column');
 });
 
-test('comments', () => {
+test('plain comments are skipped, and versioned comments are parsed if their version applies', () => {
   const same = bare(parse('SELECT 1 + 2', {}), false);
   for (const text of [
     'SELECT /* c */ 1 + 2',
@@ -138,12 +138,12 @@ test('comments', () => {
   }
 });
 
-test('a statement that is one version comment', () => {
+test('a statement that is entirely inside a versioned comment parses', () => {
   const statement = parse("/*!40103 SET TIME_ZONE='+00:00' */;");
   assert.equal(statement.kind, 'set');
 });
 
-test('hints are kept behind the first word, elsewhere they are comments', () => {
+test('optimizer hints are kept after the first keyword, and are comments elsewhere', () => {
   for (const verb of [
     'SELECT /*+ A(t) B */ 1',
     'INSERT /*+ A(t) B */ INTO t VALUES (1)',
@@ -167,7 +167,7 @@ test('hints are kept behind the first word, elsewhere they are comments', () => 
   assert.equal(parse('SELECT 1 /*+ A(t) */').kind, 'query');
 });
 
-test('user and system variables', () => {
+test('user and system variables parse with their names and scopes', () => {
   for (const [text, name] of [
     ['@a', 'a'],
     ['@a.b$_1', 'a.b$_1'],
@@ -192,7 +192,7 @@ test('user and system variables', () => {
   assert.equal(near('SELECT @@ x'), "near ' x' at line 1");
 });
 
-test('built-in names need their parenthesis at once, but for IGNORE_SPACE', () => {
+test('COUNT followed by a space is parsed as the built-in aggregate only under IGNORE_SPACE', () => {
   assert.equal(expression('count (a)').kind, 'call');
   assert.equal(expression('count(a)').kind, 'aggregate');
   assert.equal(expression('count (a)', { ignoreSpace: true }).kind, 'aggregate');
@@ -200,7 +200,7 @@ test('built-in names need their parenthesis at once, but for IGNORE_SPACE', () =
   assert.equal(expression('concat (a)').kind, 'call');
 });
 
-test('a 16 MB literal', () => {
+test('a 16 MB string literal parses', () => {
   const text = 'x'.repeat(16_000_000);
   assert.equal(stringOf(`'${text}'`).length, text.length);
 });

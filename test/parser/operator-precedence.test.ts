@@ -49,11 +49,11 @@ const CASES: readonly (readonly [string, string])[] = [
   ['(a OR b) OR c AND d', 'a or b or (c and d)'],
 ];
 
-test('operators nest as in the server', () => {
+test('operators have the same precedence as in MySQL', () => {
   for (const [sql, expected] of CASES) assert.equal(nested(sql), expected, sql);
 });
 
-test('the nesting is the same in every clause', () => {
+test('operator precedence is the same in every clause', () => {
   const condition = 'a=1 AND b=2 OR c=3 AND d=4';
   const expected = '((`a` = 1) and (`b` = 2)) or ((`c` = 3) and (`d` = 4))';
   for (const sql of [
@@ -78,14 +78,14 @@ test('the nesting is the same in every clause', () => {
   }
 });
 
-test('PIPES_AS_CONCAT makes || a tight string operator', () => {
+test('PIPES_AS_CONCAT makes || a concatenation operator of high precedence', () => {
   assert.equal(nested('a || b AND c', { pipesAsConcat: true }), '(concat(a, b)) and c');
   assert.equal(nested('a ^ b || c', { pipesAsConcat: true }), 'a ^ (concat(b, c))');
   assert.equal(nested('-a || b', { pipesAsConcat: true }), 'concat(-a, b)');
   assert.equal(nested('a LIKE b || c', { pipesAsConcat: true }), 'a like (concat(b, c))');
 });
 
-test('HIGH_NOT_PRECEDENCE makes NOT as tight as !', () => {
+test('HIGH_NOT_PRECEDENCE gives NOT the precedence of !', () => {
   assert.equal(nested('NOT a = b', { highNotPrecedence: true }), '(not a) = b');
   assert.equal(nested('NOT a BETWEEN 1 AND 2', { highNotPrecedence: true }), '(not a) between 1 and 2');
 });
@@ -97,7 +97,7 @@ test('predicates and IS TRUE do not chain', () => {
   assert.equal(near('SELECT a <=> ANY (SELECT 1)'), "near '<=> ANY (SELECT 1)' at line 1");
 });
 
-test('UPDATE keeps its WHERE behind two minus signs', () => {
+test('a--1 does not start a comment, so an UPDATE keeps its WHERE clause', () => {
   const statement = parse('UPDATE t SET a=a--1 WHERE id=1');
   assert.ok(statement.kind === 'update');
   assert.equal(printStatement(statement), 'update `t` set `a` = `a` - (-1) where `id` = 1');

@@ -97,7 +97,7 @@ function outcome(text: Buffer, options: ParseOptions): { readonly found: unknown
   }
 }
 
-test('rows that are passed over give the tree or the error that the grammar gives', () => {
+test('the fast path for literal rows gives the same AST or error as the full grammar', () => {
   const random = new SeededRandom(1);
   const pick = (texts: readonly string[]): string => texts[random.below(texts.length)]!;
   const blank = (): string => pick(['', '', ' ', '\r\n\t']);
@@ -118,7 +118,7 @@ test('rows that are passed over give the tree or the error that the grammar give
   assert.ok(passed > 5000, `${passed} rows were passed over`);
 });
 
-test('every kind of literal that dumps write is passed over', () => {
+test('every kind of literal that dumps write takes the fast path', () => {
   const sql = `INSERT INTO t VALUES ${PLAIN.map((value) => `(${value})`).join(',')}`;
   assert.equal(outcome(Buffer.from(sql), { acceptsParameters: false, passesPlainRows: true }).passed, PLAIN.length);
 });

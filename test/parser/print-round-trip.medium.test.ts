@@ -100,7 +100,7 @@ test('printed expressions parse to the same tree', () => {
   );
 });
 
-test('operators without parentheses: printing settles their nesting', () => {
+test('operator chains without parentheses keep their AST when printed and parsed again', () => {
   const chain = fc
     .tuple(atom, fc.array(fc.tuple(operator, atom), { minLength: 1, maxLength: 8 }))
     .map(([first, rest]) => first + rest.map(([symbol, operand]) => ` ${symbol} ${operand}`).join(''));

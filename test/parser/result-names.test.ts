@@ -9,7 +9,7 @@ function names(sql: string, changes = {}): string[] {
   return query.body.items.map((item) => (item.kind === 'expression' ? item.name : '*'));
 }
 
-test('result columns are named as the server names them', () => {
+test('result columns are named as in MySQL', () => {
   assert.deepEqual(
     names(
       "select 1, (1), 'abc', ('abc'), null, -1, - 1, 'a' 'b', a /* c */ + 1, (a), t.a, ( t . a ), x'41', N'q', 1.50, +1, +a, -a, a  +  1, /* q */ a+1 /* r */, @x, @@SESSION.sql_mode, now( ), DATE'2020-01-01', '', ' lead', (select 1 ), ((1+1)), TRUE, {d '2020-01-01'}, `a`, `a` + 1, 1 as b, 2 'c' from t",
@@ -53,11 +53,11 @@ test('result columns are named as the server names them', () => {
   );
 });
 
-test('version comment marks vanish from names', () => {
+test('the delimiters of versioned comments are removed from result column names', () => {
   assert.deepEqual(names('select 1 +/*!50000 1 + */ 3, 1 /*!99999 +1 */ + 4'), ['1 + 1 +  3', '1  + 4']);
 });
 
-test('under IGNORE_SPACE names keep the blanks behind a bare word', () => {
+test('under IGNORE_SPACE, result column names keep the spaces after an unquoted word', () => {
   const text = 'select not a  , 1+a  ,now()  , 1+`a`  , 1+t.a  , 1+1  , 1+t . a  , a is null  from t';
   assert.deepEqual(names(text), ['not a', '1+a', 'now()', '1+`a`', '1+t.a', '1+1', '1+t . a', 'a is null']);
   assert.deepEqual(names(text, { ignoreSpace: true }), [

@@ -18,7 +18,7 @@ test('a long INSERT has the digest of a short one', () => {
   assert.equal(digestText(rows(20_000)), digestText(rows(1)));
 });
 
-test('what is no statement has a digest, too', () => {
+test('invalid SQL also gets a digest text, and its length is bounded', () => {
   for (const text of ['', ')', '@', "'", '/*', 'SELECT (', '\0', 'a\uFFFD'])
     assert.equal(typeof digestText(text), 'string');
   assert.ok(digestText(`SELECT ${'a,'.repeat(5_000)}`).length < 1_100);

@@ -105,7 +105,7 @@ test("TiDB's statements parse", () => {
   for (const [sql, kind] of TIDB) assert.equal(parse(sql).kind, kind, sql);
 });
 
-test('forms of older servers that consumers still send', () => {
+test('the syntax of older MySQL versions that clients still send parses', () => {
   for (const sql of [
     'SHOW MASTER STATUS',
     'SHOW MASTER LOGS',
@@ -149,7 +149,7 @@ test('redundant parentheses leave no trace', () => {
   }
 });
 
-test('joins: conditions nest inwards, inner joins without one move to the left', () => {
+test('joins without parentheses associate as in MySQL', () => {
   const from = (sql: string): unknown => {
     const query = parse(`SELECT * FROM ${sql}`);
     assert.ok(query.kind === 'query' && query.body.kind === 'select');

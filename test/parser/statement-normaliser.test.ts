@@ -21,7 +21,7 @@ function values(sql: string): unknown[] {
   return Array.from({ length: key.literals.count }, (_, slot) => key.literals.value(slot));
 }
 
-test('literals become slots by kind', () => {
+test('normalization replaces literals with typed placeholders', () => {
   assert.equal(skeleton('SELECT a FROM t WHERE id=12345'), 'SELECT a FROM t WHERE id=<1>');
   assert.equal(
     skeleton("UPDATE t SET a = 'x', b=-1.5 WHERE c IN (1,2) AND d > 1e5"),
@@ -41,7 +41,7 @@ test('literals become slots by kind', () => {
   ]);
 });
 
-test('what belongs to the shape stays', () => {
+test('normalization keeps literals that affect the plan or the result columns', () => {
   for (const sql of [
     "SELECT 1, 'x', a + 1 FROM t",
     'SELECT a FROM t GROUP BY 1 ORDER BY 2',
@@ -58,14 +58,14 @@ test('what belongs to the shape stays', () => {
   }
 });
 
-test('comments do not make a new statement', () => {
+test('comments do not change the normalized statement', () => {
   assert.equal(
     skeleton('SELECT a FROM t /* traceparent=1 */WHERE b = 1 -- x'),
     skeleton('SELECT a FROM t WHERE b = 1 '),
   );
 });
 
-test('what is not understood is not cached', () => {
+test('statements that the normalizer does not support get no cache key', () => {
   for (const sql of [
     'CREATE TABLE t (a INT)',
     'SET a = 1',
@@ -84,7 +84,7 @@ test('what is not understood is not cached', () => {
   }
 });
 
-test('sql_mode decides what a quote is', () => {
+test('the normalizer follows ANSI_QUOTES and NO_BACKSLASH_ESCAPES', () => {
   assert.equal(skeleton('SELECT a FROM t WHERE b = "x"'), 'SELECT a FROM t WHERE b = <5>');
   assert.equal(skeleton('SELECT a FROM t WHERE b = "x"', { ansiQuotes: true }), 'SELECT a FROM t WHERE b = "x"');
   assert.equal(
@@ -93,7 +93,7 @@ test('sql_mode decides what a quote is', () => {
   );
 });
 
-test('the end of the statement', () => {
+test('the normalizer stops at the first semicolon outside quotes, and can resume after it', () => {
   const text = Buffer.from("SELECT a FROM t WHERE b = ';'; SELECT 2");
   const normalizer = new Normalizer();
   const first = normalizer.normalize(text, PLAIN);
@@ -112,7 +112,7 @@ function slotsOf(node: unknown, found: Map<number, unknown>): void {
   for (const child of Object.values(node)) slotsOf(child, found);
 }
 
-test('the parser finds each slot exactly once, with the same value', () => {
+test('the parser finds each literal that the normalizer extracted exactly once, with the same value', () => {
   const normalizer = new Normalizer();
   let cached = 0;
   for (const sql of mysqlStatements()) {
@@ -128,7 +128,7 @@ test('the parser finds each slot exactly once, with the same value', () => {
   assert.ok(cached > 60);
 });
 
-test('matches compares every byte of the skeleton', () => {
+test('normalized statements match only if all bytes other than literal values are equal', () => {
   const normalizer = new Normalizer();
   const first = normalizer.normalize(Buffer.from('SELECT a FROM t WHERE b = 1'), PLAIN)?.skeleton() ?? new Uint8Array();
   const same = normalizer.normalize(Buffer.from('SELECT a FROM t WHERE b = 777'), PLAIN);

@@ -4,7 +4,7 @@ import { SqlError } from '../../engine/index.ts';
 import { parse, StatementText } from '../../parser/parse.ts';
 import { failure, near } from './support.ts';
 
-test("1064 has the server's text and place", () => {
+test("error 1064 has MySQL's message and position", () => {
   assert.equal(
     failure('selct 1').message,
     "You have an error in your SQL syntax; check the manual that corresponds to your MySQL server version for the right syntax to use near 'selct 1' at line 1",
@@ -29,7 +29,7 @@ test('an empty statement is 1065', () => {
   for (const text of ['', '  ', ';', ' ; ;']) assert.equal(failure(text).errno, 1065, text);
 });
 
-test('comments alone are a statement', () => {
+test('input that has only comments parses as a statement', () => {
   for (const text of ['/* c */', '-- c', '# c', '/*!99999 SELECT */;', '/*M!100616 SET x */ ;']) {
     assert.equal(parse(text).kind, 'comment', text);
   }
@@ -57,7 +57,7 @@ test('outer joins need a condition', () => {
   assert.equal(near('SELECT * FROM a RIGHT JOIN b WHERE 1'), "near 'WHERE 1' at line 1");
 });
 
-test('reserved words are no names, other keywords are', () => {
+test('reserved words are refused as identifiers, and other keywords are accepted', () => {
   for (const word of ['select', 'rank', 'groups', 'system', 'lateral', 'intersect', 'key']) {
     assert.equal(failure(`SELECT ${word} FROM t`).errno, 1064, word);
     assert.equal(parse(`SELECT \`${word}\`, t.${word} FROM t AS \`${word}\``).kind, 'query');
@@ -98,7 +98,7 @@ const NESTERS: readonly (readonly [string, string])[] = [
   ['@a := ', ''],
 ];
 
-test('IF in the last argument of IF goes on for long, and becomes a CASE', () => {
+test('more than 50 chained IF calls become a CASE, and 2,000 fail with error 1436', () => {
   const chain = (links: number): string => `SELECT ${'IF(a, b, '.repeat(links)}c${')'.repeat(links)}`;
   const kindOf = (text: string): string | undefined => {
     const query = parse(text);
@@ -125,14 +125,14 @@ test('deep nesting is an SqlError, never an overflowing stack', () => {
   assert.equal(failure(`SELECT 1 ${'+ 1'.repeat(100_000)}`).errno, 1436);
 });
 
-test('long flat lists are fine', () => {
+test('long flat lists parse without reaching the nesting limit', () => {
   assert.equal(parse(`SELECT 1 FROM t WHERE ${'a = 1 OR '.repeat(20_000)}b`).kind, 'query');
   assert.equal(parse(`SELECT 1 FROM t WHERE ${'(a = 1 AND b = 2) OR '.repeat(5_000)}b`).kind, 'query');
   assert.equal(parse(`SELECT 1 FROM t WHERE a IN (${'1,'.repeat(20_000)}2)`).kind, 'query');
   assert.equal(parse(`INSERT INTO t VALUES ${'(1,2),'.repeat(20_000)}(1,2)`).kind, 'insert');
 });
 
-test('statements one after the other', () => {
+test('multiple statements are split at semicolons outside strings and comments', () => {
   const text = "SELECT ';'; -- ;\n/* ; */ INSERT INTO t VALUES (1);\n;";
   const first = new StatementText(text).next(0);
   assert.equal(first.statement?.kind, 'query');

@@ -22,11 +22,11 @@ function agrees(sql: string): boolean {
   return true;
 }
 
-test('the list of statements', () => {
+test('the parser and node-sql-parser agree on the sample statements that both support', () => {
   assert.ok(mysqlStatements().filter(agrees).length > 20);
 });
 
-test('what the package alone reads wrongly comes out right', () => {
+test('the adapter corrects the statements that node-sql-parser alone parses wrongly', () => {
   for (const sql of [
     'SELECT 1 FROM t WHERE a=1 AND b=2 OR c=3 AND d=4',
     'SELECT a=1 AND b=2 OR c=3',
@@ -44,7 +44,7 @@ test('what the package alone reads wrongly comes out right', () => {
   }
 });
 
-test('the adapter declines what it does not know', () => {
+test('the node-sql-parser adapter declines syntax that it does not support', () => {
   for (const sql of [
     'SELECT 1 UNION SELECT 2 INTERSECT SELECT 3',
     'SELECT a <=> b FROM t',
@@ -60,7 +60,7 @@ test('the adapter declines what it does not know', () => {
   }
 });
 
-test('both parsers mark the same literal slots', () => {
+test('both parsers mark the same literals as plan cache parameters', () => {
   const sql = 'SELECT a + 1 , COUNT(*), (b) FROM t WHERE c = 5 AND d = ?';
   const starts = [sql.indexOf('5')];
   const options = { literalSlots: { count: 1, starts } };
@@ -118,7 +118,7 @@ const operator = fc.constantFrom(
   'BETWEEN 1 AND',
 );
 
-test('random chains of operators', () => {
+test('both parsers agree on random chains of operators', () => {
   const chain = fc
     .tuple(atom, fc.array(fc.tuple(operator, atom), { minLength: 1, maxLength: 7 }))
     .map(([first, rest]) => first + rest.map(([symbol, operand]) => ` ${symbol} ${operand}`).join(''));

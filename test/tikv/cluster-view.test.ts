@@ -45,7 +45,7 @@ async function figures(): Promise<unknown> {
   return (await view.regions({ start: MIN_KEY })).map((region) => Object.values(shownFigures(region)));
 }
 
-test('a region has the figures of PD, and no size until its leader has measured it', async () => {
+test('a region has the statistics from PD, and no size until its leader has measured it', async () => {
   const measured = { id: 2, written_bytes: 10, read_bytes: 20, approximate_size: 96, approximate_keys: 500 };
   respond = () => JSON.stringify({ count: 2, regions: [measured, { id: 3, written_bytes: 7, approximate_size: 0 }] });
   assert.deepEqual(await figures(), [
@@ -54,7 +54,7 @@ test('a region has the figures of PD, and no size until its leader has measured 
   ]);
 });
 
-test('every byte of a key is escaped', async () => {
+test("every byte of a key is escaped in a request to PD's HTTP API", async () => {
   respond = (path) => (path === '/pd/api/v1/regions/key?key=%74%2b%ff&end_key=&limit=5' ? '{"count":0}' : undefined);
   assert.equal((await api.regions({ start: 't+\xff' as Key }, 5)).size, 0);
 });
@@ -67,7 +67,7 @@ test('a store has the state and the scores of PD', async () => {
   assert.deepEqual(store?.figures?.leaders, { count: 4, weight: 1, score: 4, sizeMb: 12 });
 });
 
-test('hot regions are those of the leaders', async () => {
+test("hot regions come from PD's statistics of leaders", async () => {
   const hot = { store_id: 1, stores: [1, 4], region_id: 2, hot_degree: 3, flow_bytes: 1000.4, flow_keys: 9 };
   respond = (path) => (path.endsWith('/write') ? JSON.stringify({ as_leader: { 1: { statistics: [hot] } } }) : 'null');
   const [found] = await view.ask({ kind: 'hot-regions', flow: 'write' });
@@ -75,7 +75,7 @@ test('hot regions are those of the leaders', async () => {
   assert.deepEqual(await view.ask({ kind: 'hot-regions', flow: 'read' }), []);
 });
 
-test('without a usable response, only the counts are known', async () => {
+test("without a valid response from PD's HTTP API, region and leader counts are known, but no sizes", async () => {
   for (const body of [undefined, '<html>', '{"regions": 1, "stores": 1}']) {
     respond = () => body;
     assert.deepEqual(await figures(), new Array(2).fill([null, null, null, null]));

@@ -36,7 +36,7 @@ async function readJson(world: SimulatedWorld, { disk }: Env, path: string): Pro
   return JSON.parse(Buffer.from(bytes ?? []).toString()) as Record<string, unknown>;
 }
 
-test('the table is ordered and has no gaps', () => {
+test('the table of feature versions is ordered and has no gaps', () => {
   const versions = [...new Set<number>(Object.values(FEATURES))];
   assert.deepEqual(
     versions,

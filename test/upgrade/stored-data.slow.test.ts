@@ -65,7 +65,7 @@ async function makeAnew(): Promise<Record<string, unknown>> {
   return shown;
 }
 
-test('today reads, changes and keeps what earlier versions stored', async () => {
+test('the current version reads, changes and keeps the data that earlier versions stored', async () => {
   const expected = await makeAnew();
   const versions = (await readdir(here, { withFileTypes: true })).filter((entry) => entry.isDirectory());
   assert.ok(versions.length > 0);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { SeededRandom } from '../../../base/index.ts';
 import { Dependencies } from '../../../binlog/files/dependencies.ts';
 
-test('transactions wait for those that write the same, and for those that nothing is known of', () => {
+test('a transaction depends on earlier ones whose write set overlaps its own or is unknown', () => {
   const dependencies = new Dependencies(0, undefined);
   const waits = (sequence: number, second: number, ...names: string[]): number =>
     dependencies.lastBefore(sequence, second, new Set(names));
@@ -20,7 +20,7 @@ test('transactions wait for those that write the same, and for those that nothin
   assert.equal(waits(1, 6, 'g'), 0);
 });
 
-test('who goes on somewhere comes to the same', () => {
+test('dependency tracking that resumes from a saved state computes the same last_committed values', () => {
   const random = new SeededRandom(3);
   for (let round = 0; round < 200; round++) {
     const all = new Dependencies(0, undefined);

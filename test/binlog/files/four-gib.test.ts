@@ -14,7 +14,7 @@ import { EVENT, ServedLog } from '../../../binlog/index.ts';
 import { CollectingClient, REQUEST } from '../serve/collecting-client.ts';
 import { entryOf, openLog, SETTINGS, START_TS, UUID } from './histories.ts';
 
-test('positions beyond 4 GiB wrap in events, not in the log', async () => {
+test('beyond 4 GiB, positions wrap around in event headers, but the binlog position does not', async () => {
   const parent = await mkdtemp(join(tmpdir(), 'shoal-four-gib-'));
   const directory = join(parent, 'binlog');
   const { disk, timers } = realEnv;

@@ -15,7 +15,7 @@ async function calmWorld(history: readonly Commit[]) {
   return { world, disk: machine.disk };
 }
 
-test('crashes at any time change no byte of the files', async () => {
+test('the binlog files have the same bytes after crashes at any point', async () => {
   for (let seed = 1; seed <= 30; seed++) {
     const random = new SeededRandom(seed);
     const history = randomHistory(random, 150);
@@ -39,7 +39,7 @@ test('crashes at any time change no byte of the files', async () => {
   }
 });
 
-test('each file is a whole log', async () => {
+test('in each binlog file, every event has the position of the next one', async () => {
   const { world, disk } = await calmWorld(randomHistory(new SeededRandom(5), 100));
   const names = (await world.settle(disk.list('/binlog'))).filter((name) => name.startsWith('binlog.0'));
   assert.ok(names.length > 3);

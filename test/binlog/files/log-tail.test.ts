@@ -17,7 +17,7 @@ function tailWith(sync: (file: DiskFile) => Promise<void>): LogTail {
   return new LogTail({ disk, timers: realEnv.timers, logger, directory: '/binlog', reserveBytes: 0 }, 1, 0);
 }
 
-test('a long transaction is synced piece by piece', async () => {
+test('a large transaction is synced incrementally while it is written', async () => {
   const syncedMb = [0];
   const tail = tailWith(async (file) => void syncedMb.push((await file.size()) / MB));
   for (let i = 0; i < 64; i++) {
@@ -31,7 +31,7 @@ test('a long transaction is synced piece by piece', async () => {
   assert.ok(Math.max(...steps) <= 17, `megabytes per sync: ${steps}`);
 });
 
-test('a sync fails with that of a piece which it has met', async () => {
+test('a sync fails if a concurrent incremental sync fails', async () => {
   let syncs = 0;
   const tail = tailWith(async () => {
     if (++syncs > 1) return;

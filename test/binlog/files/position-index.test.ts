@@ -4,7 +4,7 @@ import { SeededRandom, type Ts } from '../../../base/index.ts';
 import { PositionIndex } from '../../../binlog/files/position-index.ts';
 import { GtidSet } from '../../../engine/index.ts';
 
-test('places are found by time, in whatever order they came', () => {
+test('binlog positions are found by timestamp, in whatever order they were added', () => {
   const random = new SeededRandom(4);
   const places = new PositionIndex();
   const known: number[] = [];
@@ -28,7 +28,7 @@ test('places are found by time, in whatever order they came', () => {
   );
 });
 
-test('their number is bounded', () => {
+test('the position index still finds recent positions after 100,000 entries were added', () => {
   const places = new PositionIndex();
   const at = (position: number) => ({ position, ts: BigInt(position) as Ts, executed: GtidSet.empty });
   for (let i = 1; i <= 100_000; i++) places.add(i % 10, at(i * 2 ** 20));

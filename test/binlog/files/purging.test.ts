@@ -56,7 +56,7 @@ test('purged files are gone, from the index too, and their GTIDs are known as pu
   assert.equal(String(again.executed), String(executed));
 });
 
-test('a file that is being read stays', async () => {
+test('a binlog file that is being read is not purged', async () => {
   const { world, files, log } = await open();
   await world.settle(writeHistory(files, history));
   const reader = files.read(3, 4);
@@ -67,7 +67,7 @@ test('a file that is being read stays', async () => {
   assert.equal(files.files.length, 1);
 });
 
-test('what the reader of a slot has not read stays, unless that is too much', async () => {
+test('files that a replication slot has not read are not purged, unless they exceed the size limit', async () => {
   const keptFrom = (number: number): BinlogSlot => ({
     ...newSlot({ file: `binlog.00000${number}`, position: 4 }),
     position: 900,
@@ -93,7 +93,7 @@ test('what the reader of a slot has not read stays, unless that is too much', as
   assert.equal(await purge(), last);
 });
 
-test('a file is read some time after its reader has left it', () => {
+test('a replication slot retains a file for ten minutes after its reader has moved on', () => {
   const reader = (number: number) => ({ file: `binlog.00000${number}`, position: 500, seconds: 7 });
   let slot = moveSlot(newSlot(reader(1)), reader(1), START_MS);
   assert.equal(moveSlot(slot, reader(1), START_MS + 1000), slot);
@@ -126,7 +126,7 @@ test('files expire after binlog_expire_logs_seconds', async () => {
   assert.equal(files.files.length, 1);
 });
 
-test('a log that begins anew has no trace of the old one', async () => {
+test('a binlog reset ends running dumps and removes all old files', async () => {
   const { world, machine, files, log } = await open();
   await world.settle(writeHistory(files, history));
   const dump = world.settle(log.dump({ ...REQUEST, waits: true }, new CollectingClient()));

@@ -37,7 +37,7 @@ test('a full disk stops the log until there is space again', async () => {
   assert.deepEqual(await world.settle(filesOf(machine.disk)), await calm.world.settle(filesOf(calm.machine.disk)));
 });
 
-test('a log that is closed on a full disk goes on where it was saved', async () => {
+test('a binlog that is closed on a full disk resumes without losing transactions', async () => {
   const { world, machine, files } = await open();
   machine.disk.capacityBytes = 20_000;
   await world.settle(writeHistory(files, history));
@@ -49,7 +49,7 @@ test('a log that is closed on a full disk goes on where it was saved', async () 
   assert.equal(String(again.executed), String(files.executed));
 });
 
-test('damage is named, and not served', async () => {
+test('a dump stops with error 1236 at a corrupt event, and does not send it', async () => {
   const { world, machine, files } = await open();
   await world.settle(writeHistory(files, history));
   await world.settle(files.close());
@@ -67,7 +67,7 @@ test('damage is named, and not served', async () => {
   assert.deepEqual([...client.files().keys()], ['binlog.000001', 'binlog.000002']);
 });
 
-test('bytes that a disk has changed are found after a start, before anybody reads them', async () => {
+test('a corrupt binlog file is reported after startup, before any client reads it', async () => {
   for (const file of ['binlog.000002', 'binlog.000005']) {
     const { world, machine, files } = await open();
     await world.settle(writeHistory(files, history));
@@ -84,7 +84,7 @@ test('bytes that a disk has changed are found after a start, before anybody read
   }
 });
 
-test('the end of the log is written again where the store still has it', async () => {
+test('a corrupt last binlog file is regenerated if the store still has its history', async () => {
   const { world, machine, files } = await open();
   await world.settle(writeHistory(files, history));
   await world.settle(files.close());
@@ -101,7 +101,7 @@ test('the end of the log is written again where the store still has it', async (
   assert.deepEqual(await world.settle(filesOf(machine.disk)), expected);
 });
 
-test('a changed digit in the checkpoint misleads nobody', async () => {
+test('a corrupt digit in the checkpoint does not change the recovered binlog files', async () => {
   const { world, machine, files } = await open();
   await world.settle(writeHistory(files, history));
   await world.settle(files.close());
@@ -117,7 +117,7 @@ test('a changed digit in the checkpoint misleads nobody', async () => {
   assert.deepEqual(await world.settle(filesOf(machine.disk)), expected);
 });
 
-test('what a disk has lost of the log is written again', async () => {
+test('a truncated last binlog file or checkpoint is regenerated with the same events', async () => {
   const losses = {
     'the end of the last file': (last: string) => ({ path: last, keep: 700 }),
     'all transactions of the last file': (last: string) => ({ path: last, keep: 130 }),
@@ -138,7 +138,7 @@ test('what a disk has lost of the log is written again', async () => {
   }
 });
 
-test('files in front of a damaged one that the index does not name are not served', async () => {
+test('when the index file is lost, binlog files up to a damaged one are no longer served', async () => {
   const { world, machine, files } = await open();
   await world.settle(writeHistory(files, history));
   await world.settle(files.close());
@@ -149,7 +149,7 @@ test('files in front of a damaged one that the index does not name are not serve
   assert.equal(String(again.executed), String(files.executed));
 });
 
-test('a transaction that breaks off leaves no trace', async () => {
+test('a partly written transaction leaves no events in the binlog', async () => {
   const { world, machine, files, log } = await open();
   const half = history.slice(0, 60);
   await world.settle(writeHistory(files, half));

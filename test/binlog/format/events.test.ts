@@ -27,7 +27,7 @@ test('events are written as MySQL writes them', () => {
   );
 });
 
-test('damage is noticed', () => {
+test('reading a truncated or corrupt event fails', () => {
   const last = [...readEvents(file)].at(-1)?.at ?? 0;
   assert.throws(() => [...readEvents(file.subarray(0, file.length - 1))], DamagedLog);
   assert.throws(() => [...readEvents(file.subarray(0, last + 5))], DamagedLog);
@@ -38,7 +38,7 @@ test('damage is noticed', () => {
   assert.equal(new EventBuffer(1).length, 0);
 });
 
-test('images hold the columns that binlog_row_image asks for', () => {
+test('row images have the columns that binlog_row_image selects', () => {
   const columns = [fieldTypes.int(), fieldTypes.text(), fieldTypes.varchar(5), fieldTypes.json()].map((type, i) =>
     plainColumn(i, `c${i}`, type),
   );

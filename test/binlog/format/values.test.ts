@@ -83,7 +83,7 @@ const VALUES: readonly (readonly [FieldType, Datum, string])[] = [
   ],
 ];
 
-test('values stand in row images as MySQL writes them', () => {
+test('values in row images are encoded as in MySQL', () => {
   const columns = VALUES.map(([type], i) => plainColumn(i, `c${i}`, type));
   const id = { id: 1 as TableId, databaseId: 1 as DatabaseId, name: 't' };
   const table = tableFormat('d', plainTable({ ...id, charset: 'utf8mb4', collation: 'utf8mb4_0900_ai_ci', columns }));

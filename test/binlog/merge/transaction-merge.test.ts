@@ -128,10 +128,10 @@ async function mergeAll(seed: number, maxBytes: number): Promise<{ readonly file
   return { files: files.madeCount };
 }
 
-test('transactions leave the merge whole, in order and with every state in between', async () => {
+test('the merge emits complete transactions in order, with every intermediate row state', async () => {
   for (let seed = 1; seed <= 10; seed++) assert.equal((await mergeAll(seed, 1 << 20)).files, 0);
 });
 
-test('what does not fit into memory waits on disk', async () => {
+test('the merge spills changes that exceed its memory limit to disk', async () => {
   for (let seed = 11; seed <= 20; seed++) assert.ok((await mergeAll(seed, 2000 * (seed - 10))).files > 0);
 });

@@ -53,7 +53,7 @@ async function startNode(): Promise<{ readonly address: string; readonly server:
   return { address, server, stop: () => server.close() };
 }
 
-test('a question finds the next node when one has gone, and says what to do when none is left', async () => {
+test('a request fails over to the next binlog node, and fails with error 1598 when none is left', async () => {
   const first = await startNode();
   const [one] = [await log.status()];
   const second = await startNode();
@@ -72,7 +72,7 @@ test('a question finds the next node when one has gone, and says what to do when
   await third.stop();
 });
 
-test('a request passes over a node whose port is open but whose binlog does not run', async (context) => {
+test('a request skips a node whose port is open but whose binlog does not run', async (context) => {
   const nodes = [await startNode(), await startNode()] as const;
   context.after(() => Promise.all(nodes.map((one) => one.stop())));
   for (const { server } of nodes) {

@@ -53,7 +53,7 @@ async function rows(sql: string): Promise<string> {
   return (await replica.query(sql)).rows.map((row) => row.join()).join(' ');
 }
 
-test('what is no list of row events is refused, as MySQL does', async () => {
+test("BINLOG refuses input other than valid row events with MySQL's errors", async () => {
   assert.match(await refusal("BINLOG ''"), /^1149 /);
   assert.match(await refusal("BINLOG '!!!'"), /^1575 /);
   await source.log(["INSERT INTO t VALUES (1, 'a')"]);
@@ -82,7 +82,7 @@ test('what is no list of row events is refused, as MySQL does', async () => {
   );
 });
 
-test('rows that are missing and rows that are there stop it, unless rbr_exec_mode is IDEMPOTENT', async () => {
+test('BINLOG fails on missing and duplicate rows, unless rbr_exec_mode is IDEMPOTENT', async () => {
   await replica.query('USE d');
   const [format = '', insert = ''] = await logged("INSERT INTO t VALUES (2, 'b'), (3, 'c')");
   const [, remove = ''] = await logged('DELETE FROM t WHERE id = 3');
@@ -102,7 +102,7 @@ test('rows that are missing and rows that are there stop it, unless rbr_exec_mod
   assert.equal(await rows('SELECT * FROM t ORDER BY id'), '2,b,5 3,c,5 4,next,5');
 });
 
-test('columns of other types take no values, unless replica_type_conversions lets them', async () => {
+test('BINLOG fails with error 1677 on a column of another type, unless replica_type_conversions allows it', async () => {
   const [format = '', insert = ''] = await logged("INSERT INTO t VALUES (7, 'seven')");
   await replica.query('DROP TABLE IF EXISTS d.t');
   await replica.query('CREATE TABLE d.t (id BIGINT PRIMARY KEY, v VARCHAR(20))');
@@ -123,7 +123,7 @@ test('columns of other types take no values, unless replica_type_conversions let
   assert.equal(await rows('SELECT * FROM d.t'), '7,sev');
 });
 
-test('rows that a foreign key changed are such to those who read the log of the server that replays them, too', async () => {
+test('replayed foreign key cascades are logged again with foreign key checks off', async () => {
   const [source, replica] = [await openLoggedServer(), await openLoggedServer()];
   const reference = 'FOREIGN KEY (a) REFERENCES a (id) ON DELETE CASCADE ON UPDATE CASCADE';
   await source.log(['CREATE DATABASE d', 'USE d', 'CREATE TABLE a (id INT PRIMARY KEY)']);
@@ -148,7 +148,7 @@ test('rows that a foreign key changed are such to those who read the log of the 
   await source.close();
 });
 
-test('a statement that fails leaves nothing of its events behind', async () => {
+test('a failed BINLOG statement rolls back all of its events', async () => {
   await source.log(['CREATE TABLE a (id INT PRIMARY KEY)', 'CREATE TABLE b (id INT PRIMARY KEY)']);
   await source.log(['INSERT INTO a VALUES (1)', 'INSERT INTO b VALUES (1)']);
   const [format = '', both = ''] = await logged('UPDATE a, b SET a.id = 2, b.id = 2');

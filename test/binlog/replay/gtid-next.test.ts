@@ -34,7 +34,7 @@ async function executed(): Promise<string> {
   return /30aa5796[^,]*/.exec(rows[0]?.[0] ?? '')?.[0] ?? '';
 }
 
-test('a transaction keeps its GTID, and one that the log has is passed over', async () => {
+test('a transaction is logged under its GTID_NEXT, and skipped if that GTID was already executed', async () => {
   await run(next(1), 'INSERT INTO t VALUES (1)', next(1), 'INSERT INTO t VALUES (2)');
   await run(next(2), 'BEGIN', 'INSERT INTO t VALUES (3)', 'COMMIT');
   await run(next(2), 'BEGIN', 'INSERT INTO t VALUES (4)', 'UPDATE t SET id = 9', 'COMMIT');
@@ -46,7 +46,7 @@ test('a transaction keeps its GTID, and one that the log has is passed over', as
   assert.deepEqual((await server.sql.query('SHOW TABLES')).rows.flat(), ['t', 'u']);
 });
 
-test('a table that is created within a transaction has the GTID with its rows', async () => {
+test('CREATE TABLE … START TRANSACTION shares one GTID with the rows inserted into the table', async () => {
   await run(next(10), 'BEGIN', 'CREATE TABLE c (id INT) START TRANSACTION', 'INSERT INTO c VALUES (1)', 'COMMIT');
   await run(next(10), 'BEGIN', 'CREATE TABLE e (id INT) START TRANSACTION', 'INSERT INTO e VALUES (1)', 'COMMIT');
   await run('SET GTID_NEXT = AUTOMATIC');
@@ -54,7 +54,7 @@ test('a table that is created within a transaction has the GTID with its rows', 
   assert.deepEqual((await server.sql.query("SHOW TABLES LIKE '_'")).rows.flat(), ['c', 't', 'u']);
 });
 
-test('what MySQL refuses', async () => {
+test("invalid values and uses of GTID_NEXT fail with MySQL's errors", async () => {
   assert.equal(await refusal(next('x')), 1774);
   assert.equal(await refusal(next(0)), 1774);
   assert.equal(await refusal("SET GTID_NEXT = 'ANONYMOUS'"), 1782);

@@ -67,7 +67,7 @@ test('each statement of a transaction is replayed in its own time zone', async (
   }
 });
 
-test('all rows of defaults arrive under minimal row images', async (t) => {
+test('rows that have only default values are replayed under minimal row images', async (t) => {
   await replayed(
     t,
     'SET binlog_row_image = MINIMAL; CREATE TABLE t (a INT DEFAULT 1); INSERT INTO t VALUES (), (), ()',

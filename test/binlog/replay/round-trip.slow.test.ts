@@ -23,7 +23,7 @@ async function replay(replica: Replica, file: Buffer): Promise<void> {
 }
 
 for (const name of readdirSync(folder)) {
-  test(`the log of ${name} replayed`, async () => {
+  test(`replaying the binlog of ${name} reproduces the tables and GTIDs of the source`, async () => {
     const source = await openLoggedServer();
     const replica = await openLoggedServer();
     try {

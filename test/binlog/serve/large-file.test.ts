@@ -29,7 +29,7 @@ async function open() {
   return { world, machine, files, log, write };
 }
 
-test('times and GTIDs are found without reading all of it', async () => {
+test('timestamps and GTIDs are found in a large binlog file without reading all of it', async () => {
   const { world, machine, files, log, write } = await open();
   await world.settle(write(TRANSACTIONS));
   await world.settle(files.close());
@@ -67,7 +67,7 @@ test('times and GTIDs are found without reading all of it', async () => {
   assert.equal(log.written.position, served.written.position);
 });
 
-test('a client that does not read holds up nobody', async () => {
+test('a dump client that stops reading does not block others', async () => {
   const { world, files, log, write } = await open();
   let sent = 0;
   let release: () => void = () => undefined;

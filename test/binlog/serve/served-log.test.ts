@@ -30,7 +30,7 @@ async function failure(run: Promise<unknown>): Promise<string> {
   );
 }
 
-test('a client that follows the log gets the files', async () => {
+test('a dump delivers the exact bytes of the binlog files, during and after their writing', async () => {
   const { world, files, log, contents } = await open();
   const [early, late] = [new CollectingClient(), new CollectingClient()];
   const following = log.dump({ ...REQUEST, waits: true }, early);
@@ -45,7 +45,7 @@ test('a client that follows the log gets the files', async () => {
   }
 });
 
-test('a client that tells its GTIDs gets the others, and the position behind those left out', async () => {
+test('a GTID dump skips the transactions that the client has, and sends a heartbeat in their place', async () => {
   const { world, files, log } = await open();
   await world.settle(writeHistory(files, history));
   const all = new CollectingClient();
@@ -58,7 +58,7 @@ test('a client that tells its GTIDs gets the others, and the position behind tho
   assert.ok(client.read().some(({ type }) => type === EVENT.heartbeat));
 });
 
-test('a client that knows more than the log has waits for it to be written', async () => {
+test('a dump whose GTID set is ahead of the binlog files waits for them to catch up', async () => {
   const { world, timers, files } = await open();
   await world.settle(writeHistory(files, history.slice(0, 40)));
   const log = new ServedLog({
@@ -75,7 +75,7 @@ test('a client that knows more than the log has waits for it to be written', asy
   assert.ok(client.read().some(({ type }) => type === EVENT.gtid));
 });
 
-test('refusals are those of MySQL', async () => {
+test("invalid dump requests fail with error 1236 and MySQL's messages", async () => {
   const { world, files, log } = await open();
   await world.settle(writeHistory(files, history));
   const refusal = (request: object): Promise<string> =>
@@ -99,7 +99,7 @@ test('refusals are those of MySQL', async () => {
   );
 });
 
-test('a snapshot has its own place in the log', async () => {
+test('a snapshot timestamp maps to the binlog position and GTID set of that time', async () => {
   const { world, files, log } = await open();
   const places = new Map<Ts, LogStatus>();
   let next = 0;

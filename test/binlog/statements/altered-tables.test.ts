@@ -16,7 +16,7 @@ const CHANGES = [
   'OPTIMIZE TABLE %s',
 ];
 
-test('definitions tell no rows', async () => {
+test('ALTER TABLE is logged as one statement without row events, for small and large tables', async () => {
   const server = await openLoggedServer();
   try {
     // Small tables and large ones are changed in different ways.

@@ -86,7 +86,7 @@ test('REVOKE SET_USER_ID names its successors for MySQL 8.4', async () => {
   assert.deepEqual(await logOf('/*!80000 REVOKE SET_USER_ID ON *.* FROM u */'), [logged]);
 });
 
-test('values that a replica cannot compute follow as rows', async () => {
+test('adding a column with a nondeterministic default logs the values as row events', async () => {
   assert.deepEqual(await logOf('ALTER TABLE t ADD u CHAR(36) DEFAULT (UUID())'), [
     'TRUNCATE TABLE `d`.`t`',
     'ALTER TABLE t ADD u CHAR(36)',

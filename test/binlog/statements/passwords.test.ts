@@ -6,7 +6,7 @@ import { EVENT, readQuery } from '../../../binlog/index.ts';
 import { quoteLoggedString } from '../../../parser/index.ts';
 import { openLoggedServer } from './logged-server.ts';
 
-test('no statement tells a password', async () => {
+test('no logged statement contains a plaintext password', async () => {
   const server = await openLoggedServer();
   try {
     const events = await server.log([

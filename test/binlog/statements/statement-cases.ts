@@ -12,7 +12,7 @@ const folder = join(import.meta.dirname, '..', '..', '..', '..', 'test', 'binlog
 
 export function testStatementCases(options: LoggedServerOptions): void {
   for (const name of readdirSync(folder)) {
-    test(name, async () => {
+    test(`the statements of ${name} log the same events as in MySQL`, async () => {
       const server = await openLoggedServer(options);
       try {
         for (const { statements, expected } of parseCases(readFileSync(join(folder, name), 'utf8'))) {

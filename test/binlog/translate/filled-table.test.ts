@@ -12,7 +12,7 @@ import { openLoggedServer } from '../statements/logged-server.ts';
 const BATCHES = 3;
 const ROWS = 700;
 
-test('all rows of a loaded file, and nothing twice', async () => {
+test('a bulk LOAD DATA is logged as one transaction with each row exactly once', async () => {
   const server = await openLoggedServer();
   try {
     await server.log([

@@ -158,7 +158,7 @@ function makeTable(random: SeededRandom): Made {
   return { table, values };
 }
 
-test('the same bytes as from values, for all types, keys and sizes', () => {
+test('row images built from stored records equal those built from decoded values, for random tables', () => {
   for (let seed = 1; seed <= TABLES; seed++) {
     const random = new SeededRandom(seed);
     const { table, values } = makeTable(random);

@@ -85,7 +85,7 @@ function insertsInto(name: string, count: number, text: string, perStatement: nu
   }));
 }
 
-test('CREATE TABLE … SELECT is one transaction, or nothing', async () => {
+test('CREATE TABLE … SELECT is logged as one transaction, and not at all if it fails', async () => {
   const lines = eventLines(await server.log(['CREATE TABLE c (id INT PRIMARY KEY) SELECT 1 AS id, 2 AS n']));
   assert.match(lines[1] ?? '', /CREATE TABLE `c` \(.*`id` int NOT NULL,.*`n` .*\) START TRANSACTION$/);
   assert.deepEqual(
@@ -96,7 +96,7 @@ test('CREATE TABLE … SELECT is one transaction, or nothing', async () => {
   assert.deepEqual(eventLines(await server.log([statement])), []);
 });
 
-test('a table has one number, whenever a log begins', async () => {
+test('the table id in TABLE_MAP changes with DDL, and does not depend on when the binlog started', async () => {
   const events = await server.log([
     'CREATE TABLE n (id INT PRIMARY KEY, v VARCHAR(300) DEFAULT "x")',
     'INSERT INTO n VALUES (1, "a")',
@@ -113,7 +113,7 @@ test('a table has one number, whenever a log begins', async () => {
   assert.equal(map && readTableMap(map.body).number, numbers.at(-1));
 });
 
-test('what does not fit into memory comes out of a file, whole and in order', async () => {
+test('the events of a large transaction spill to disk, and are read back complete and in order', async () => {
   await server.log(['CREATE TABLE large (id INT PRIMARY KEY, v VARCHAR(300))']);
   const made = temporaryFiles.madeCount;
   for (const perStatement of [40_000, 15_000]) {
@@ -149,7 +149,7 @@ test('AUTO_RANDOM and SHARD_ROW_ID_BITS are logged in comments that MySQL skips'
   assert.match(await logged('ALTER TABLE r2 MODIFY id BIGINT /*T![auto_rand] AUTO_RANDOM(6) */'), altered);
 });
 
-test('what MySQL does not know is not in its texts', async () => {
+test('syntax that MySQL does not support is removed from logged DDL or put in comments', async () => {
   const told = async (statement: string): Promise<string> =>
     eventLines(await server.log([statement])).map((line) => line.replace(/^.*?\] /, ''))[0] ?? '';
   const shown = /^CREATE TABLE `far` \(\\n {2}`a` bigint NOT NULL,\\n {2}PRIMARY KEY \(`a`\)\\n\) ENGINE=InnoDB [^*]*$/;

@@ -76,7 +76,7 @@ test('a visitor with only PROCESS cannot explain or kill what others run', async
   assert.equal((await watcher.post('query', { sql: 'SELECT 1' })).status, LOGIN_REQUIRED);
 });
 
-test('a plan runs nothing, and works for a prepared statement', () =>
+test('showing a plan does not execute the statement, and works with placeholders', () =>
   withLogin('root', '', async (root) => {
     await client.query(`CREATE FUNCTION f() RETURNS INT DETERMINISTIC SQL SECURITY INVOKER
       BEGIN INSERT INTO secret VALUES (1); RETURN 1; END`);

@@ -53,7 +53,7 @@ after(async () => {
   await rm(cluster.directory, { recursive: true });
 });
 
-test('without a quorum, everything names the region and the stores', async () => {
+test('without a quorum, every diagnostic names the affected region and stores', async () => {
   assert.deepEqual(await ctlHealth(), [0, 'The cluster is healthy.\n']);
   const lost = cluster.stores.slice(0, 2);
   await Promise.all(lost.map((store) => store.end('SIGKILL')));
@@ -80,7 +80,7 @@ test('without a quorum, everything names the region and the stores', async () =>
   await refusal;
 });
 
-test('during the outage, only accounts with PROCESS may look, and none may act', async () => {
+test('during an outage, viewing the dashboard needs PROCESS, and console logins fail with 503', async () => {
   const dashboard = await openDashboard();
   for (const headers of [basic('watcher', 'wrong'), basic('other', 'o'), basic('root', '')])
     assert.equal((await fetch(`${dashboard.url}api/status`, { headers })).status, 401);
@@ -89,7 +89,7 @@ test('during the outage, only accounts with PROCESS may look, and none may act',
   await assert.rejects(dashboard.logIn('watcher', 'w'), /503 .*cannot read the accounts/);
 });
 
-test('without PD, the dashboard and ctl say so', async () => {
+test('the dashboard and ctl report an unreachable PD', async () => {
   await cluster.pd.end('SIGKILL');
   const [{ members }, [exitCode, output]] = await Promise.all([statusWith('pd-unavailable'), ctlHealth()]);
   assert.equal(members.length, 5);

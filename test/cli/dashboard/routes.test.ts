@@ -61,7 +61,7 @@ test('a store reports the size of its disk', async () => {
   assert.deepEqual(rows, [{ CAPACITY: `${((blocks * bsize) / 2 ** 30).toPrecision(4)}GiB` }]);
 });
 
-test('/kill ends a statement, but only for the page itself', async () => {
+test("/kill ends a statement only if the request has the page's token and a valid id", async () => {
   const sleeper = await createConnection(server.url);
   try {
     const sleep = sleeper.query('SELECT SLEEP(60) AS woken');
@@ -80,7 +80,7 @@ test('/kill ends a statement, but only for the page itself', async () => {
   }
 });
 
-test('from elsewhere it asks for an account with the PROCESS privilege', async () => {
+test('a remote dashboard request needs an account with the PROCESS privilege', async () => {
   await client.query(
     "CREATE USER watcher@'%' IDENTIFIED BY 'wat:cher', visitor@'%' IDENTIFIED WITH mysql_native_password BY 'v'",
   );
@@ -115,7 +115,7 @@ test('a request without a Host header passes the health check, but is no local b
   assert.match(await request('/api/status'), /^HTTP\/1.1 401/);
 });
 
-test('once root has a password, this machine needs an account too', async () => {
+test('once root has a password, local dashboard requests need an account too', async () => {
   await client.query("ALTER USER root@localhost IDENTIFIED BY 'secret'");
   assert.equal(await statusOf(), 401);
   assert.equal((await fetch(`${page}api/activity`)).status, 401);

@@ -17,7 +17,7 @@ function instances(site: Site, type: string): Promise<readonly unknown[]> {
   return site.column(`SELECT instance FROM information_schema.cluster_info WHERE type = '${type}' ORDER BY 1`);
 }
 
-test('a wiped node takes its own place, and a fourth node takes over the roles of a removed one', async (context) => {
+test('a wiped node rejoins at its old address, and a fourth node takes over the roles of a removed one', async (context) => {
   const [a, b, c, d, gateway] = await openSites(context);
   await startThree([a, b, c]);
   await a.wipe();

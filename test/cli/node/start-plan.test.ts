@@ -48,7 +48,7 @@ test('an empty node creates a cluster only if it was never told to join one', ()
   assert.deepEqual(planStart(config({ join: 'c:1' }), interrupted).peers, ['c:1']);
 });
 
-test('a single server grows, unless it is told to join others or to stay reversible', () => {
+test('a single server becomes a cluster node, unless it is to join another cluster or hold an upgrade', () => {
   assert.equal(planStart(config(), SINGLE).kind, 'grow');
   assert.equal(planStart(config({ join: 'b:1,a:1' }), SINGLE).kind, 'grow');
   assert.throws(() => planStart(config({ join: 'b:1' }), SINGLE), /data of a single server/);
@@ -66,7 +66,7 @@ test('a node resumes with the PD addresses that it remembers, and may move unles
   );
 });
 
-test('the record of a node keeps a single server out, and is refused when it is damaged', async () => {
+test('a single server refuses the directory of a cluster node, and a damaged NODE file is an error', async () => {
   const disk = new MemoryDisk();
   await disk.makeDirectory('/d');
   await writeRecord(disk, '/d', { address: 'a:1', peers: ['b:1'] });

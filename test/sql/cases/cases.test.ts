@@ -85,7 +85,7 @@ async function open(files: string, opened: Opened): Promise<Cases> {
   return SqlHarness.open(await empty(opened), undefined, variables, { outsideFiles: realOutsideFiles, isShared });
 }
 
-describe('SQL cases answer as MySQL does', () => {
+describe('SQL cases return the same results as MySQL', () => {
   const files = mkdtempSync(join(realpathSync(tmpdir()), 'shoal-cases-'));
 
   after(async () => {

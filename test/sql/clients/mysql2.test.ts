@@ -93,7 +93,7 @@ test('NULL is null in every type and protocol', async () => {
   assert.deepEqual(binary, text);
 });
 
-test('results of writes: affectedRows, insertId, changedRows, info', async () => {
+test('writes report affectedRows, insertId, changedRows and info', async () => {
   const [inserted] = await connection.query<ResultSetHeader>("INSERT INTO item (name) VALUES ('w1'), ('w2')");
   assert.equal(inserted.affectedRows, 2);
   assert.ok(inserted.insertId > 0);
@@ -143,7 +143,7 @@ for (const [sql, errno, sqlState, message] of failures) {
   });
 }
 
-test('multi-statements answer one result each', async () => {
+test('a multi-statement query returns one result per statement', async () => {
   const [results] = await connection.query("SELECT 1 AS a; SET @x = 5; SELECT @x AS b, 'two' AS c");
   assert.deepEqual((results as unknown[])[0], [{ a: 1 }]);
   assert.deepEqual((results as unknown[])[2], [{ b: 5, c: 'two' }]);
@@ -204,7 +204,7 @@ test('transactions: rollback undoes, other connections see only commits, savepoi
   await other.end();
 });
 
-test('TLS, compression, reset and change of user', async () => {
+test('a connection with TLS and compression supports reset and change of user', async () => {
   const secure = await createConnection({
     host: server.host,
     port: server.sqlPort,

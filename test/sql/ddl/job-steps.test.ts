@@ -7,7 +7,7 @@ function stepAt(kind: JobPosition['kind'], state: SchemaState, more: Partial<Job
   return nextStep({ kind, state, isFilled: false, isGivenUp: false, ...more });
 }
 
-test('an index goes through every state, one at a time', () => {
+test('ADD INDEX passes through delete-only, write-only, backfill and public in order', () => {
   assert.deepEqual(stepAt('index', 'none'), { kind: 'enter', state: 'delete-only' });
   assert.deepEqual(stepAt('index', 'delete-only'), { kind: 'enter', state: 'write-only' });
   assert.deepEqual(stepAt('index', 'write-only'), { kind: 'fill' });
@@ -15,13 +15,13 @@ test('an index goes through every state, one at a time', () => {
   assert.deepEqual(stepAt('index', 'public'), { kind: 'end' });
 });
 
-test('a copy is filled once every writer notes what it changes', () => {
+test('a copying ALTER TABLE backfills only after reaching the write-only state', () => {
   assert.deepEqual(stepAt('copy', 'none'), { kind: 'enter', state: 'write-only' });
   assert.deepEqual(stepAt('copy', 'write-only'), { kind: 'fill' });
   assert.deepEqual(stepAt('copy', 'write-only', { isFilled: true }), { kind: 'publish' });
 });
 
-test('what is given up is taken back, unless nothing is there yet or everybody has it', () => {
+test('a cancelled DDL job is rolled back, unless it has not started or is already public', () => {
   assert.deepEqual(stepAt('index', 'none', { isGivenUp: true }), { kind: 'end' });
   for (const state of ['delete-only', 'write-only'] as const) {
     assert.deepEqual(stepAt('index', state, { isGivenUp: true }), { kind: 'take-back' });

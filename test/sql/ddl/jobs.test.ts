@@ -7,7 +7,7 @@ import { schemaDiffs } from '../../../sql/schema/catalog/meta-keys.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 import { openTestStorage } from '../support/test-storage.ts';
 
-test('every schema change leaves a job with what it was understood under', async (t) => {
+test('every schema change records a DDL job with its statement and session settings', async (t) => {
   const storage = await openTestStorage();
   const sql = await SqlHarness.open(storage);
   t.after(() => sql.close());
@@ -43,7 +43,7 @@ test('every schema change leaves a job with what it was understood under', async
   ]);
 });
 
-test('the definitions of a time are found after what followed', async (t) => {
+test('the schema at a past timestamp can be read after later DDL', async (t) => {
   const storage = await openTestStorage();
   const sql = await SqlHarness.open(storage);
   t.after(() => sql.close());

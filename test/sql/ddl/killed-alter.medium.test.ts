@@ -58,7 +58,7 @@ async function killedIn(statement: string, transactions: number, rows = 600, ing
   return storage;
 }
 
-test('an index that an earlier version left unfilled is gone, and can be added', async (t) => {
+test('an index whose backfill an earlier version did not finish is removed, and can be added again', async (t) => {
   const storage = await openMortalStorage();
   const first = await SqlHarness.open(storage);
   await first.query('CREATE DATABASE d');
@@ -81,7 +81,7 @@ test('an index that an earlier version left unfilled is gone, and can be added',
   assert.deepEqual(found.rows, [['2']]);
 });
 
-test('the rows of a copy whose process died are given back', async (t) => {
+test('the shadow table of an ALTER TABLE whose process died is discarded', async (t) => {
   const storage = await killedIn('ALTER TABLE d.t MODIFY v VARCHAR(10)', 2);
   assert.equal(await storage.count(unfinishedCopies), 1);
   const discarded = await storage.count(discardedRanges);
@@ -118,7 +118,7 @@ for (const { change, query, ingests = false, killedAfter = [2, 6, 9] } of [
   { change: 'MODIFY v VARCHAR(10)', query: 'SELECT COUNT(*), SUM(v) FROM d.t' },
   { change: 'DROP PRIMARY KEY, ADD PRIMARY KEY (v, id)', query: 'SELECT COUNT(*), SUM(v) FROM d.t WHERE v >= 0' },
 ]) {
-  test(`a large table is changed on after the process died: ${change}`, async () => {
+  test(`ALTER TABLE on a large table resumes after the process died: ${change}`, async () => {
     for (const transactions of killedAfter) {
       const storage = await killedIn(`ALTER TABLE d.t ${change}`, transactions, 3000, ingests);
       const sql = await SqlHarness.open(storage);

@@ -45,7 +45,7 @@ test('an index added while a transaction writes has the rows of that transaction
   ]);
 });
 
-test('a schema change that waits lets others write, and they follow the schema of their time', async () => {
+test('a schema change that waits for a metadata lock does not block writers, and includes their rows', async () => {
   await writer.query('CREATE TABLE b (id INT PRIMARY KEY, v INT)');
   const holder = await server.connect({ database: 'd' });
   await holder.query('BEGIN');
@@ -63,7 +63,7 @@ test('a schema change that waits lets others write, and they follow the schema o
   ]);
 });
 
-test('a table that is copied loses no row to writers', async () => {
+test('a copying ALTER TABLE loses no concurrent writes', async () => {
   await writer.query('CREATE TABLE c (id INT PRIMARY KEY, v INT)');
   await writer.query('INSERT INTO c VALUES (1, 1)');
   await writer.query('BEGIN');

@@ -68,7 +68,7 @@ async function assertTwins(table: string, index: string, change = ''): Promise<v
   await changer.query('COMMIT');
 }
 
-test('a table that is copied beside writers has every row as it is', async () => {
+test('a copying ALTER TABLE with concurrent writers keeps every row up to date', async () => {
   await makeTable('a');
   await makeTable('a_twin');
   let isOver = false;

@@ -65,7 +65,7 @@ async function write(table: string, seed: number, isOver: (transactions: number)
   await writer.end();
 }
 
-test('an index that is added beside writers has an entry per row', async () => {
+test('an index that is added during concurrent writes has one entry per row', async () => {
   await makeTable('a');
   let isOver = false;
   const written = new Map<number, number>();
@@ -95,7 +95,7 @@ test('an index that is added beside writers has an entry per row', async () => {
   assert(jobs.every(({ ROW_COUNT }) => Number(ROW_COUNT) >= ROWS / 2));
 });
 
-test('an entry has the text of a primary key that its own key does not tell', async () => {
+test('a backfilled index returns the original string of a case-insensitive primary key', async () => {
   await changer.query('CREATE TABLE named (id VARCHAR(20) PRIMARY KEY, v INT, w INT)');
   const rows = Array.from({ length: ROWS }, (_, i) => `('Row ${i}', ${ROWS - i}, ${i % 7})`);
   await changer.query(`INSERT INTO named VALUES ${rows.join(', ')}`);
@@ -109,7 +109,7 @@ test('an entry has the text of a primary key that its own key does not tell', as
   assert.equal(Number(count?.['n']), ROWS);
 });
 
-test('integers of every size and sign have their entries, and so has NULL', async () => {
+test('the backfill indexes NULL and integers of every size and sign', async () => {
   await changer.query('CREATE TABLE numbers (id BIGINT PRIMARY KEY, s BIGINT, u BIGINT UNSIGNED, t TINYINT, y YEAR)');
   const rows = Array.from({ length: 4 * ROWS }, (_, i) => {
     const signed = i === 0 ? 'NULL' : i === 1 ? '9223372036854775807' : ((i * 7) % 999) * 2 ** 27 - 2 ** 36 - (i % 2);
@@ -146,7 +146,7 @@ test('a unique index that finds duplicates leaves nothing behind', async () => {
   );
 });
 
-test('no row goes or changes on account of a unique index that is still being made', async () => {
+test('a conflict in an unfinished unique index fails with 1062 instead of replacing or updating the row', async () => {
   await changer.query('CREATE TABLE halfway (id INT PRIMARY KEY, v INT, UNIQUE by_v (v))');
   await changer.query('INSERT INTO halfway VALUES (1, 10), (2, 20)');
   await server.sql.catalog.change((schema) => {
@@ -170,7 +170,7 @@ test('no row goes or changes on account of a unique index that is still being ma
   ]);
 });
 
-test('a transaction that is open keeps nobody from writing, and its rows are in the index', async () => {
+test("ADD INDEX that waits for an open transaction blocks no writers, and indexes that transaction's rows", async () => {
   await makeTable('c');
   const [open, writer] = [await server.connect({ database: 'd' }), await server.connect({ database: 'd' })];
   await open.query('BEGIN');
@@ -220,14 +220,14 @@ async function whileAdding(
   throw failure;
 }
 
-test('KILL takes an unfinished index back', async () => {
+test('KILL rolls back an unfinished ADD INDEX', async () => {
   const killed = whileAdding('e', async (other, { connectionId }) => {
     await other.query(`KILL QUERY ${connectionId}`);
   });
   await assert.rejects(killed, { errno: 1317 });
 });
 
-test('ADMIN CANCEL DDL JOBS does, too', async () => {
+test('ADMIN CANCEL DDL JOBS rolls back an unfinished ADD INDEX', async () => {
   const cancelled = whileAdding('f', async (other, { jobId }) => {
     assert.deepEqual(await rowsOf(other, `ADMIN CANCEL DDL JOBS ${jobId}`), [
       { JOB_ID: String(jobId), RESULT: 'successful' },

@@ -10,7 +10,7 @@ const patient: LockWaitOptions = {
   waitsFor: (stage) => void stages.push(stage),
 };
 
-test('a read lock is granted when the commits under way have ended, and lets none begin', async () => {
+test('the global read lock waits for running commits, and blocks new ones', async () => {
   const locks = new ServerLocks(realEnv);
   assert.ok(locks.enterCommit());
   const claim = locks.claim('read', 'a');
@@ -25,7 +25,7 @@ test('a read lock is granted when the commits under way have ended, and lets non
   assert.ok(locks.enterCommit());
 });
 
-test('behind a schema change a read lock lets commits go on, but no other schema change', async () => {
+test('a global read lock that waits for DDL allows commits, but blocks new DDL', async () => {
   const locks = new ServerLocks(realEnv);
   let finish = (): void => undefined;
   const running = new Promise<void>((resolve) => {

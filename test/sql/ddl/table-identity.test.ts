@@ -16,7 +16,7 @@ async function tableOf(storage: Storage, name: string): Promise<TableInfo> {
   return table;
 }
 
-test('a table stays the same one when its rows move to another range', async (t) => {
+test('a table keeps its identity when TRUNCATE or ALTER TABLE gives it a new table id', async (t) => {
   const storage = await openTestStorage();
   const sql = await SqlHarness.open(storage);
   t.after(() => sql.close());
@@ -37,7 +37,7 @@ test('a table stays the same one when its rows move to another range', async (t)
   assert.equal(identityOf(other), other.id);
 });
 
-test('a table that never moved is stored as it always was', async (t) => {
+test('a table whose id never changed is stored without an identity field', async (t) => {
   const storage = await openTestStorage();
   const sql = await SqlHarness.open(storage);
   t.after(() => sql.close());

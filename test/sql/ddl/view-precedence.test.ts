@@ -10,7 +10,7 @@ import { openSql } from '../../../sql/index.ts';
 import { openMemoryStore } from '../support/memory-store.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 
-test('IN with a subquery stays one operand of what binds tighter', async () => {
+test('a view keeps the parentheses around IN and ALL subqueries that are operands', async () => {
   const { storage, close } = await openMemoryStore();
   const layer = await openSql({ env: realEnv, storage, version: '0.1.0', systemTimeZone: 'UTC', variables: {} });
   const session = SqlHarness.over(layer, 1);

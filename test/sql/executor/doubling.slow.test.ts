@@ -27,20 +27,20 @@ const EXPRESSIONS: Readonly<Record<string, (inner: string) => string>> = {
 };
 
 for (const [name, around] of Object.entries(EXPRESSIONS)) {
-  test(`${name}, level after level`, async () => {
+  test(`10 levels of nesting work, and 40 fail with error 1436: ${name}`, async () => {
     assert.deepEqual((await sql.query(`SELECT ${nested(10, around)} FROM t`)).rows, [['1']]);
     await assert.rejects(sql.query(`SELECT ${nested(40, around)} FROM t`), { errno: 1436 });
   });
 }
 
-test('a condition stays above derived tables that would double it', async () => {
+test('a condition is not pushed into nested derived tables that would double its size at each level', async () => {
   for (const rest of ['', 'GROUP BY 1']) {
     const from = nested(40, (inner) => `(SELECT a + a AS a FROM ${inner} ${rest}) q`, 't');
     assert.deepEqual((await sql.query(`SELECT a FROM ${from} WHERE a > 0`)).rows, [[String(2 ** 40)]]);
   }
 });
 
-test('common table expressions that name the one before', async () => {
+test('chained common table expressions work, but fail with error 1436 if they expand exponentially', async () => {
   const chain = (levels: number, from: (before: string) => string): string => {
     const tables = Array.from({ length: levels }, (_, i) => `c${i + 1} AS (SELECT x.a FROM ${from(`c${i}`)})`);
     return `WITH c0 AS (SELECT a FROM t), ${tables} SELECT a FROM c${levels}`;
@@ -51,7 +51,7 @@ test('common table expressions that name the one before', async () => {
   await assert.rejects(sql.query(chain(40, twice)), { errno: 1436 });
 });
 
-test('views that name the one before twice', async () => {
+test('chained views that expand exponentially fail with error 1436', async () => {
   await sql.query('CREATE VIEW v0 AS SELECT a FROM t');
   const makeAll = async (): Promise<void> => {
     for (let i = 0; i < 40; i++)

@@ -49,7 +49,7 @@ test('a constant condition does not lower an estimate', async () => {
   assert.match(top ?? '', /\(rows=100\)$/);
 });
 
-test('what is looked up again and again is told as the average of its loops', async () => {
+test('EXPLAIN ANALYZE shows the average rows per loop of a repeated lookup', async () => {
   const lines = await linesOf(
     'EXPLAIN ANALYZE SELECT (SELECT b.price FROM item b WHERE b.id = a.price * 200) FROM item a WHERE a.id < 10',
   );
@@ -57,7 +57,7 @@ test('what is looked up again and again is told as the average of its loops', as
   assert.match(lookup ?? '', /\(id = \(a\.price \* 200\)\).*\(actual rows=0\.5 loops=10\)/, lines.join('\n'));
 });
 
-test('a step that never ran says so, and a statement that writes is not run', async () => {
+test('EXPLAIN ANALYZE handles empty inputs, does not run a DELETE, and refuses FORMAT=JSON', async () => {
   const lines = await linesOf(
     'EXPLAIN ANALYZE SELECT * FROM item WHERE id < 0 AND shop IN (SELECT id + price FROM item)',
   );

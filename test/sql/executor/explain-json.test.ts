@@ -22,7 +22,7 @@ async function planOf(query: string): Promise<unknown> {
   );
 }
 
-test('EXPLAIN FORMAT=JSON is one document with the words of MySQL', async () => {
+test("EXPLAIN FORMAT=JSON returns one document with MySQL's field names", async () => {
   const byKey = { table_name: 'item', access_type: 'const', key: 'PRIMARY', used_key_parts: ['id'] };
   assert.deepEqual(await planOf('SELECT * FROM item WHERE id = 1'), { query_block: { select_id: 1, table: byKey } });
   const grouped = {

@@ -11,7 +11,7 @@ import { Shoal } from '../../../embedded/index.ts';
 const ROWS = 6000;
 const ORDERS = ['name', 'name DESC', 'k', 'k DESC, name', 'price DESC', 'name, k DESC', 'day', 'LENGTH(name), id'];
 
-test('the first rows of an order are the beginning of the whole', async () => {
+test('ORDER BY with LIMIT returns the same rows as a slice of the full sort', async () => {
   const dataDir = await mkdtemp(join(tmpdir(), 'shoal-first-rows-'));
   const random = new SeededRandom(7);
   const db = await Shoal.create({ dataDir });

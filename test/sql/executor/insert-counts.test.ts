@@ -32,12 +32,12 @@ after(async () => {
 
 const unchanged = 'INSERT INTO t VALUES (1, 11), (2, 21), (3, 30) ON DUPLICATE KEY UPDATE v = v';
 
-test('rows that stay as they are count as duplicates for clients that count found rows', async () => {
+test('unchanged rows of an upsert count as duplicates only with CLIENT_FOUND_ROWS', async () => {
   assert.deepEqual(await told(plain, unchanged), [1, 'Records: 3  Duplicates: 0  Warnings: 0']);
   assert.deepEqual(await told(counting, unchanged), [3, 'Records: 3  Duplicates: 2  Warnings: 0']);
 });
 
-test('changed, replaced and ignored rows count as duplicates for all', async () => {
+test('updated, replaced and ignored rows count as duplicates with and without CLIENT_FOUND_ROWS', async () => {
   for (const connection of [plain, counting]) {
     const changed = 'INSERT INTO t VALUES (1, 11), (3, 30) ON DUPLICATE KEY UPDATE v = v + 1';
     assert.deepEqual(await told(connection, changed), [3, 'Records: 2  Duplicates: 1  Warnings: 0']);

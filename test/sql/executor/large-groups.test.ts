@@ -4,7 +4,7 @@ import { SqlHarness } from '../support/sql-harness.ts';
 
 const rows = Array.from({ length: 9000 }, (_, id) => ({ g: Math.floor(id / 4500), id, k: (id * 7919) % 1000 }));
 
-test('groups that are sorted in turns keep the order of equals', async () => {
+test('GROUP_CONCAT and JSON_OBJECTAGG sort large groups stably', async () => {
   const sql = await SqlHarness.open();
   try {
     for (const text of [

@@ -40,7 +40,7 @@ async function load(text: string, ignore: boolean, batches: readonly (readonly F
   return totals;
 }
 
-test('batches share their counts, the first id and the numbers of their rows', async () => {
+test('LOAD DATA keeps its counts, first insert id and row numbers across batches', async () => {
   const into = "LOAD DATA LOCAL INFILE 'f' INTO TABLE t (a, b, @extra) SET c = a * 10 + @extra";
   const totals = await load(into, true, [
     [
@@ -70,7 +70,7 @@ test('batches share their counts, the first id and the numbers of their rows', a
   assert.deepEqual((await sql.query('SELECT LAST_INSERT_ID()')).rows, [['1']]);
 });
 
-test('REPLACE removes what is in the way, and an error names the row of the file', async () => {
+test('LOAD DATA REPLACE deletes conflicting rows, and an error names the row of the file', async () => {
   const into = "LOAD DATA INFILE 'f' REPLACE INTO TABLE t (a, b)";
   const totals = await load(into, false, [[['8', 'one']], [['9', 'new']]]);
   assert.deepEqual({ ...totals }, { records: 2, deleted: 1, skipped: 0, affectedRows: 3, lastInsertId: 5 });

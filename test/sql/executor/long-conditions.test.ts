@@ -44,7 +44,7 @@ const SIDE_OF: Readonly<Record<string, (i: number) => string>> = {
 };
 
 for (const [name, sideOf] of Object.entries(SIDE_OF)) {
-  test(`a long OR: ${name}`, async () => {
+  test(`a long OR gives the same results as its terms evaluated one by one: ${name}`, async () => {
     const sides = Array.from({ length: SIDES }, (_, i) => sideOf(i));
     assert.deepEqual(await valuesOf(sides.join(' OR ')), await valuesOf(oneByOne(sides)));
   });
@@ -60,7 +60,7 @@ const LISTS: Readonly<Record<string, readonly [column: string, item: (i: number)
 };
 
 for (const [name, [column, itemOf]] of Object.entries(LISTS)) {
-  test(`a long list: ${name}`, async () => {
+  test(`a long IN list gives the same results as separate comparisons: ${name}`, async () => {
     const items = Array.from({ length: SIDES }, (_, i) => itemOf(i));
     const sides = items.map((item) => `${column} = ${item}`);
     assert.deepEqual(await valuesOf(`${column} IN (${items})`), await valuesOf(oneByOne(sides)));

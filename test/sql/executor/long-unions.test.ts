@@ -22,17 +22,17 @@ async function valuesOf(query: string): Promise<readonly string[]> {
 
 const numbers = Array.from({ length: 2000 }, (_, i) => i);
 
-test('thousands of UNIONs answer their rows in order', async () => {
+test('thousands of UNION ALL branches return their rows in order', async () => {
   assert.deepEqual(await valuesOf(union('UNION ALL', numbers)), numbers.map(String));
 });
 
-test('each operator of a long chain takes all that stands before it', async () => {
+test('a long chain of UNION and EXCEPT is evaluated from left to right', async () => {
   const some = numbers.slice(0, 300);
   const chain = `${union('UNION ALL', some)} UNION ${union('UNION', some)} EXCEPT SELECT 7 UNION ALL ${union('UNION ALL', some)}`;
   assert.deepEqual(await valuesOf(`SELECT COUNT(*), SUM(a = 7) FROM (${chain}) u`), ['599,1']);
 });
 
-test('the type of a long chain is that of all its branches at once, in a view too', async () => {
+test('the column type of a long UNION is derived from all branches together, also in a view', async () => {
   const values = ["'x'", ...numbers.slice(0, 600), '1.5'];
   const expected = ['x', ...numbers.slice(0, 600).map(String), '1.5'];
   assert.deepEqual(await valuesOf(union('UNION ALL', values)), expected);
@@ -40,7 +40,7 @@ test('the type of a long chain is that of all its branches at once, in a view to
   assert.deepEqual(await valuesOf('SELECT * FROM v'), expected);
 });
 
-test('a plan too high for the optimizer is refused with 1436 instead of overflowing the stack', async () => {
+test('a plan too deep for the optimizer is refused with 1436 instead of overflowing the stack', async () => {
   await sql.query('CREATE TABLE high (id INT PRIMARY KEY)');
   const subqueries = numbers.map(() => '(SELECT id)').join();
   await assert.rejects(sql.query(`SELECT COALESCE(${subqueries}) FROM high`), { errno: 1436 });

@@ -61,25 +61,25 @@ async function seen(insert: string, inside: boolean): Promise<unknown> {
 }
 
 const STATEMENTS: Readonly<Record<string, string>> = {
-  'all keys are free': `INSERT INTO t VALUES ${rows()}`,
-  'ids are made': `INSERT INTO t (u) VALUES ${Array.from({ length: 40 }, (_, i) => `(${i})`).join()}`,
-  'a row has the id': `INSERT INTO t VALUES ${rows({ 20: "(500, 20, 'a')" })}`,
-  'a row has the unique value': `INSERT INTO t VALUES ${rows({ 20: "(20, 500, 'a')" })}`,
-  'a taken id stands before one that comes twice': `INSERT INTO t VALUES ${rows({ 9: "(500, 9, 'a')", 20: "(1, 20, 'a')" })}`,
-  'one that comes twice stands before a taken id': `INSERT INTO t VALUES ${rows({ 9: "(1, 9, 'a')", 20: "(500, 20, 'a')" })}`,
-  'a taken id stands before a value that does not fit': `INSERT INTO t VALUES ${rows({ 9: "(500, 9, 'a')", 20: "(20, 20, 'long')" })}`,
-  'ids behind the refused row are not used up': `INSERT INTO t VALUES ${rows({ 9: "(500, 9, 'a')", 20: "(900, 20, 'a')" })}`,
-  'made ids are given back': `INSERT INTO t VALUES ${rows({ 1: "(NULL, 1, 'a')", 20: "(NULL, 500, 'a')" })}`,
-  'warnings come once': `INSERT INTO t VALUES ${rows({ 2: "(2, 2, CAST('1x' AS SIGNED))", 20: "(500, 20, 'a')" })}`,
+  'no duplicates': `INSERT INTO t VALUES ${rows()}`,
+  'generated ids': `INSERT INTO t (u) VALUES ${Array.from({ length: 40 }, (_, i) => `(${i})`).join()}`,
+  'an existing id': `INSERT INTO t VALUES ${rows({ 20: "(500, 20, 'a')" })}`,
+  'an existing unique value': `INSERT INTO t VALUES ${rows({ 20: "(20, 500, 'a')" })}`,
+  'an existing id before a repeated id': `INSERT INTO t VALUES ${rows({ 9: "(500, 9, 'a')", 20: "(1, 20, 'a')" })}`,
+  'a repeated id before an existing id': `INSERT INTO t VALUES ${rows({ 9: "(1, 9, 'a')", 20: "(500, 20, 'a')" })}`,
+  'an existing id before an overlong value': `INSERT INTO t VALUES ${rows({ 9: "(500, 9, 'a')", 20: "(20, 20, 'long')" })}`,
+  'a higher id after a duplicate': `INSERT INTO t VALUES ${rows({ 9: "(500, 9, 'a')", 20: "(900, 20, 'a')" })}`,
+  'generated ids and a duplicate': `INSERT INTO t VALUES ${rows({ 1: "(NULL, 1, 'a')", 20: "(NULL, 500, 'a')" })}`,
+  'a warning before a duplicate': `INSERT INTO t VALUES ${rows({ 2: "(2, 2, CAST('1x' AS SIGNED))", 20: "(500, 20, 'a')" })}`,
 };
 
 for (const [name, insert] of Object.entries(STATEMENTS)) {
-  test(name, async () => {
+  test(`a multi-row INSERT acts the same in autocommit and in a transaction: ${name}`, async () => {
     assert.deepEqual(await seen(insert, false), await seen(insert, true));
   });
 }
 
-test('more rows than an ordinary commit writes at once', async () => {
+test('an INSERT of 20,000 rows commits, or inserts nothing if one row is a duplicate', async () => {
   await sql.query('CREATE TABLE m (id INT PRIMARY KEY, k INT)');
   const insert = (first: number): Promise<unknown> =>
     sql.query(`INSERT INTO m VALUES ${Array.from({ length: 20_000 }, (_, i) => `(${first + i}, ${i})`).join()}`);
@@ -88,7 +88,7 @@ test('more rows than an ordinary commit writes at once', async () => {
   assert.deepEqual((await sql.query('SELECT COUNT(*), SUM(k) FROM m')).rows, [['20000', '199990000']]);
 });
 
-test('somebody who has locked a key is waited for', async () => {
+test('a multi-row INSERT waits for a transaction that has locked one of its keys', async () => {
   await sql.query('CREATE TABLE w (id INT PRIMARY KEY)');
   const other = SqlHarness.over(layer, 2);
   await other.query('USE db');

@@ -41,33 +41,37 @@ async function outcome(sql: string): Promise<{ told: string; warnings: unknown; 
 }
 
 const CASES: Readonly<Record<string, readonly [beginning: string, rest: string, told: RegExp]>> = {
-  'all kinds of literals, and other rows behind them': [
+  'all kinds of literals, followed by expressions': [
     'INSERT INTO t (id, d, s, b)',
     `${rows((i) => `NULL,-${i}.5,'é${i}',0x4${i % 10}`)},(7,1+1,DEFAULT,_binary'z'),(0,1e1,TRUE,x'41')`,
     /^22 101 Records: 22/,
   ],
-  'a text that is too long names its row': ['INSERT INTO t (s)', rows((i) => (i === 13 ? "'long'" : "'a'")), /row 13$/],
-  'IGNORE warns of each': ['INSERT IGNORE INTO t (d, s)', rows((i) => `NULL,'abc${i}'`), /Warnings: \d\d$/],
-  'a key that is taken': ['INSERT INTO t (id)', rows((i) => `${i * 10}`), /^Duplicate entry '100'/],
+  'a string that is too long': ['INSERT INTO t (s)', rows((i) => (i === 13 ? "'long'" : "'a'")), /row 13$/],
+  'warnings under IGNORE': ['INSERT IGNORE INTO t (d, s)', rows((i) => `NULL,'abc${i}'`), /Warnings: \d\d$/],
+  'a duplicate key': ['INSERT INTO t (id)', rows((i) => `${i * 10}`), /^Duplicate entry '100'/],
   'an upsert': [
     'INSERT INTO t (id, d)',
     `${rows((i) => `${i * 10},${i}`)} AS n ON DUPLICATE KEY UPDATE d = n.d`,
     /Duplicates: 1/,
   ],
   'too few values in all rows': ['INSERT INTO t (id, d)', rows(String), /value count at row 1$/],
-  'too few values in the last': ['INSERT INTO t (id, d)', `${rows((i) => `${i},1`)},(21)`, /value count at row 21$/],
+  'too few values in the last row': [
+    'INSERT INTO t (id, d)',
+    `${rows((i) => `${i},1`)},(21)`,
+    /value count at row 21$/,
+  ],
   'a generated column': ['INSERT INTO t (g)', rows(String), /generated column 'g'/],
 };
 
 for (const [name, [beginning, rest, told]] of Object.entries(CASES)) {
-  test(name, async () => {
+  test(`the INSERT fast path for literals acts like the general path: ${name}`, async () => {
     const oneByOne = await outcome(`${beginning} VALUES ${rest}`);
     assert.match(oneByOne.told, told);
     assert.deepEqual(oneByOne, await outcome(`${beginning} VALUES /* the grammar reads on */ ${rest}`));
   });
 }
 
-test('a literal that its character set cannot hold is warned of once', async () => {
+test('a literal that is invalid in its character set raises one warning', async () => {
   await connection.query('SET NAMES utf8mb3');
   const rest = rows((i) => (i === 1 ? "'😀'" : "'a'"));
   const oneByOne = await outcome(`INSERT INTO t (b) VALUES ${rest}`);
@@ -75,7 +79,7 @@ test('a literal that its character set cannot hold is warned of once', async () 
   assert.deepEqual(oneByOne, await outcome(`INSERT INTO t (b) VALUES /* */ ${rest}`));
 });
 
-test('whole numbers and ASCII texts become in every type of column what their nodes become', async () => {
+test('the INSERT fast path stores integers and ASCII strings like the general path, in every column type', async () => {
   const types = [
     ...['TINYINT', 'BIGINT UNSIGNED', 'DECIMAL(5,1)', 'FLOAT', 'BIT(9)', 'YEAR', 'DATE', 'DATETIME(1)', 'TIME'],
     ...['CHAR(3)', 'TEXT CHARSET utf16', 'BINARY(3)', "ENUM('1','a')", "SET('0','a')"],

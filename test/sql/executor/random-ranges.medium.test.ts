@@ -89,7 +89,7 @@ before(async () => {
 
 after(() => sql.close());
 
-test(`keys find the rows of any condition (SEED=${seed})`, async () => {
+test(`index ranges return the same rows as a full scan for random conditions (SEED=${seed})`, async () => {
   for (let i = 0; i < STATEMENTS; i++) {
     const where = condition(1 + (i % 3));
     for (const table of ['keyed', 'wide', 'big']) {

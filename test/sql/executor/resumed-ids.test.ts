@@ -21,13 +21,13 @@ async function nextId(...statements: readonly string[]): Promise<number | bigint
 const TABLE = 'CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, v INT)';
 const ROWS = 'INSERT INTO t (v) VALUES (1), (2), (3)';
 
-test('a crash costs no ids', async () => {
+test('AUTO_INCREMENT continues without a gap after a crash', async () => {
   assert.equal(await nextId(TABLE, ROWS), 4);
   assert.equal(await nextId('CREATE TABLE t (v INT, id BIGINT AUTO_INCREMENT, KEY (id DESC, v))', ROWS), 4);
   assert.equal(await nextId('CREATE TABLE t (id INT AUTO_INCREMENT, v INT, PRIMARY KEY (id, v))', ROWS), 4);
 });
 
-test('an id of a row that went before the crash does not come back', async () => {
+test('the AUTO_INCREMENT id of a row that was deleted before a crash is not reused', async () => {
   assert.equal(await nextId(TABLE, ROWS, 'DELETE FROM t'), 4);
   assert.equal(await nextId(TABLE, ROWS, 'DELETE FROM t WHERE id = 3', 'INSERT INTO t (v) VALUES (4)'), 5);
   assert.equal(await nextId(TABLE, ROWS, 'UPDATE t SET id = 2 - id WHERE id = 3'), 4);
@@ -36,7 +36,7 @@ test('an id of a row that went before the crash does not come back', async () =>
   assert.ok((await nextId(TABLE, ...inAndOut)) >= 21);
 });
 
-test('ids that statements gave count like others', async () => {
+test('after a crash, AUTO_INCREMENT continues above explicitly inserted ids', async () => {
   const given = Array.from({ length: 50 }, (_, i) => `INSERT INTO t VALUES (${2 * i + 1}, 1)`);
   assert.equal(await nextId(TABLE, ...given), 100);
   assert.equal(await nextId(TABLE, ...given, 'DELETE FROM t WHERE id > 90'), 100);
@@ -44,7 +44,7 @@ test('ids that statements gave count like others', async () => {
   assert.equal(await nextId(TABLE, ...given, 'INSERT INTO t VALUES (3000, 1)', 'INSERT INTO t (v) VALUES (1)'), 3002);
 });
 
-test('thousands of them, as dumps bring them, cost few transactions', async () => {
+test('inserting thousands of explicit ids updates the AUTO_INCREMENT counter in few transactions', async () => {
   const storage = await openTestStorage();
   const sql = await SqlHarness.open(storage);
   for (const statement of ['CREATE DATABASE d', 'USE d', TABLE]) await sql.query(statement);
@@ -59,7 +59,7 @@ test('thousands of them, as dumps bring them, cost few transactions', async () =
   await sql.close();
 });
 
-test('a counter that was set stays set', async () => {
+test('an AUTO_INCREMENT value that a statement has set survives a crash', async () => {
   assert.equal(await nextId(`${TABLE} AUTO_INCREMENT = 100`, ROWS), 103);
   assert.equal(await nextId(TABLE, ROWS, 'ALTER TABLE t AUTO_INCREMENT = 500'), 500);
   assert.equal(await nextId(TABLE, ROWS, 'INSERT INTO t VALUES (5000, 1)'), 5001);

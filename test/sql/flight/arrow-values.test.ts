@@ -39,14 +39,15 @@ const cases: readonly (readonly [string, FieldType, Datum[]])[] = [
 ];
 
 for (const [name, type, values] of cases) {
-  it(`${name}`, async () => assert.deepEqual(await thereAndBack(type, values), values));
+  it(`values survive a round trip through Arrow: ${name}`, async () =>
+    assert.deepEqual(await thereAndBack(type, values), values));
 }
 
-it('days that do not exist are NULL', async () => {
+it('invalid dates become NULL in Arrow', async () => {
   const days = [DateTime.zero, DateTime.of(2024, 2, 0), DateTime.of(2023, 2, 29), DateTime.of(2024, 2, 29)];
   assert.deepEqual(await thereAndBack(fieldTypes.date(), days), [null, null, null, days[3]]);
 });
 
-it('members of ENUM and JSON are texts', async () => {
+it('ENUM values become Arrow strings', async () => {
   assert.deepEqual(await thereAndBack(fieldTypes.enum(['x', 'y']), [2, null, 1]), ['y', null, 'x']);
 });

@@ -43,7 +43,7 @@ async function make(result: QueryResult, count: number): Promise<void> {
 
 const numbers = Array.from({ length: 100 }, (_, n) => n);
 
-it('the query waits for its reader, and goes on as that reads', async () => {
+it('a query stalls when its result buffer is full, and resumes when the client reads', async () => {
   const result = open();
   let waits: unknown;
   for (let n = 0; !isPromise(waits); n++) waits = result.rows(batchOf(n));
@@ -59,7 +59,7 @@ it('all rows arrive in their order', async () => {
   assert.deepEqual(values, numbers);
 });
 
-it('where the session is wanted the rest is kept aside', async () => {
+it('when the session is released, the query finishes and its unread rows stay readable', async () => {
   const result = open();
   const made = make(result, 100);
   await result.next();
@@ -69,14 +69,14 @@ it('where the session is wanted the rest is kept aside', async () => {
   await result.close();
 });
 
-it('a query whose reader has gone does not wait', async () => {
+it('a query does not stall after its result is closed', async () => {
   const result = open();
   const made = make(result, 100);
   await result.close();
   await made;
 });
 
-it('tells its reader what went wrong behind the first rows', async () => {
+it('an error after the first rows reaches the reader after those rows', async () => {
   const result = open();
   await result.rows(batchOf(1));
   result.settle(new Error('no memory'));

@@ -48,7 +48,7 @@ test('a gateway skips the ids that another one has inserted, replaced or assigne
   assert.equal(await generate(right, 'skipped'), high + 2);
 });
 
-test('loading many ids of a foreign range takes few requests, and ids that are used up take none', async () => {
+test("inserting many ids from another gateway's range takes few requests, and ids already used up take none", async () => {
   await create('loaded');
   await generate(left, 'loaded');
   const rows = Array.from({ length: 900 }, (_, i) => `(${i + 2}, 0)`);

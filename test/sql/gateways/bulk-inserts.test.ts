@@ -59,7 +59,7 @@ test('an autocommit INSERT takes no locks before its commit', async () => {
   assert.deepEqual(await rowsOf(fixture, 'SELECT id FROM d.t ORDER BY id'), [['1'], ['2'], ['1000']]);
 });
 
-test('many rows take few requests', async () => {
+test('a multi-row INSERT locks its keys in few requests', async () => {
   const fixture = await open();
   const { world, client, session } = fixture;
   await world.settle(run(session, 'BEGIN'));
@@ -74,7 +74,7 @@ test('many rows take few requests', async () => {
   ]);
 });
 
-test('rows that a query finds one by one take few requests, too', async () => {
+test('INSERT … SELECT locks its keys in few requests, even if the query yields rows one by one', async () => {
   const fixture = await open();
   const { world, client, session } = fixture;
   const numbers = 'WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 300)';
@@ -91,7 +91,7 @@ test('rows that a query finds one by one take few requests, too', async () => {
   );
 });
 
-test('rows of a file take few requests, too, where hardly any is in the way', async () => {
+test('LOAD DATA batches its lock requests when duplicates are rare', async () => {
   const fixture = await open();
   const { world, client, session } = fixture;
   const text = Buffer.from("LOAD DATA LOCAL INFILE 'f' INTO TABLE d.t");
@@ -124,7 +124,7 @@ const REFUSED: readonly (readonly [string, string, string])[] = [
 ];
 
 for (const [name, values, message] of REFUSED) {
-  test(`refused, and nothing of it stays: ${name}`, async () => {
+  test(`a failed multi-row INSERT leaves none of its rows: ${name}`, async () => {
     const fixture = await open();
     const { world, session } = fixture;
     await world.settle(run(session, 'BEGIN'));
@@ -139,7 +139,7 @@ for (const [name, values, message] of REFUSED) {
   });
 }
 
-test('rows behind one that somebody else inserts wait for it', async () => {
+test('a multi-row INSERT waits for an uncommitted duplicate, and succeeds after its rollback', async () => {
   const fixture = await open();
   const { world, session, other } = fixture;
   await world.settle(run(other, 'BEGIN'));

@@ -63,14 +63,14 @@ test('an idle gateway follows DDL, locks, KILL and accounts sooner than it would
   assert.ok(await world.run(100, () => hasAccount('u')));
 });
 
-test('gateways poll if PD has no notices', async () => {
+test('gateways poll if PD does not support change notifications', async () => {
   const { world, timed, hasAccount } = await openIdleGateways({ hasNotices: false });
   assert.ok((await timed('CREATE TABLE d.t (a INT)')) < 400);
   await timed('CREATE USER u');
   assert.ok(await world.run(1100, () => hasAccount('u')));
 });
 
-test('a lost notice only delays a change', async () => {
+test('a lost change notification only delays the change', async () => {
   const pd = { hasNotices: true };
   const { world, timed, hasAccount } = await openIdleGateways(pd);
   pd.hasNotices = false;

@@ -19,7 +19,7 @@ async function withTable(run: (gateways: TwoGateways) => Promise<void>): Promise
 
 const INDEXES = "SELECT index_name FROM information_schema.statistics WHERE table_schema = 'd' AND table_name = 't'";
 
-test('an index that one gateway drops does not come back with the column that the other one adds', () =>
+test('ADD COLUMN on one gateway does not restore an index that another gateway drops concurrently', () =>
   withTable(async ({ world, a, b }) => {
     const [dropper, adder] = [a.session(), b.session()];
     const { timers } = world.machine('test');
@@ -45,7 +45,7 @@ test('an index that one gateway drops does not come back with the column that th
     assert.ok(timestamps > 5, `the change took ${timestamps} timestamps`);
   }));
 
-test('a change waits on for the other gateway while its own cannot read', () =>
+test('DDL keeps waiting for the other gateway while reads fail on its own gateway', () =>
   withTable(async ({ world, a, b }) => {
     b.storage.hold();
     const added = a.session().start('ALTER TABLE d.t ADD COLUMN c INT');
@@ -58,7 +58,7 @@ test('a change waits on for the other gateway while its own cannot read', () =>
     await b.session().query('SELECT c FROM d.t');
   }));
 
-test('an index is dropped although it cannot be forgotten at once', () =>
+test('DROP INDEX succeeds even if its cleanup transaction fails', () =>
   withTable(async ({ world, a, b }) => {
     const session = a.session();
     await session.query('ALTER TABLE d.t ADD INDEX by_v (v)');

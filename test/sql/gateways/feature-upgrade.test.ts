@@ -60,7 +60,7 @@ test('the upgrade waits for an older binlog node and an older gateway, and names
   await gateways.close();
 });
 
-test('one gateway holds the upgrade for all, until it leaves', async () => {
+test('--hold-upgrade on one gateway holds the upgrade of the cluster until that gateway leaves', async () => {
   const options = { holdsUpgrade: true };
   const gateways = await openTwoGateways(options);
   options.holdsUpgrade = false;

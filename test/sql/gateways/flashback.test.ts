@@ -80,7 +80,7 @@ test('an account sees and recovers only what it may read and create', async () =
   await close();
 });
 
-test('a grant on a view does not reveal what its name stood for earlier', async () => {
+test('a grant on a view does not allow historical reads of an earlier object with the same name', async () => {
   const { a, close } = await openTwoGateways();
   const root = a.session();
   await run(

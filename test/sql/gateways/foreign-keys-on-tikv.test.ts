@@ -56,7 +56,7 @@ beforeEach(async () => {
   await expect('', a, 'DELETE FROM line', 'DELETE FROM product', "INSERT INTO product VALUES (1, 'a', 9), (2, 'b', 9)");
 });
 
-test('two orders reference the same products in opposite order, and both commit', async () => {
+test('two transactions that reference the same parent rows in opposite order both commit', async () => {
   await expect('', a, 'BEGIN', 'INSERT INTO line VALUES (1, 1)', "INSERT INTO label VALUES (1, 'a')");
   await expect('', b, 'BEGIN', 'INSERT INTO line VALUES (2, 2)', "INSERT INTO label VALUES (2, 'a')");
   await expect('', a, 'INSERT INTO line VALUES (3, 2)');
@@ -65,7 +65,7 @@ test('two orders reference the same products in opposite order, and both commit'
   await expect('8', b, 'COMMIT', 'SELECT COUNT(*) FROM line');
 });
 
-test('an update of the stock neither waits for an order nor fails it', async () => {
+test("an update of a parent's non-key column neither waits for a child insert nor fails it", async () => {
   await expect('', a, 'BEGIN', 'INSERT INTO line VALUES (1, 1)', "INSERT INTO label VALUES (1, 'a')");
   await expect(
     '',
@@ -126,7 +126,7 @@ test('prepared XA transactions share a parent, which cannot be deleted meanwhile
   assert.equal(await deleted(), 1451);
 });
 
-test('readers share rows, and a writer waits for the first of them', async () => {
+test('FOR SHARE readers do not block each other, and a writer waits for the first of them', async () => {
   await expect('9', a, 'BEGIN', 'SELECT stock FROM product WHERE id = 1 FOR SHARE');
   await expect('9 9', b, 'BEGIN', 'SELECT stock FROM product FOR SHARE');
   await expect('9', a, 'SELECT stock FROM product WHERE id = 2 FOR SHARE NOWAIT');
@@ -136,7 +136,7 @@ test('readers share rows, and a writer waits for the first of them', async () =>
   assert.equal(await updated(), '');
 });
 
-test('a reader that joined another fails at its commit if the row has changed', async () => {
+test('the second FOR SHARE reader of a row fails at commit with 1213 if the row has changed', async () => {
   for (const session of [a, b]) await expect('9', session, 'BEGIN', 'SELECT stock FROM product WHERE id = 1 FOR SHARE');
   await expect('', a, 'UPDATE product SET stock = 1 WHERE id = 1', 'COMMIT');
   await expect(1213, b, 'INSERT INTO line VALUES (1, 2)', 'COMMIT');

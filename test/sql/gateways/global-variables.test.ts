@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { openTwoGateways } from './two-gateways.ts';
 
-test('a global value is that of every gateway when its statement answers', async () => {
+test('SET GLOBAL has taken effect on every gateway when it returns', async () => {
   const { a, b, close } = await openTwoGateways();
   const [left, right] = [a.session(), b.session()];
   await left.query('SET GLOBAL long_query_time = 7');

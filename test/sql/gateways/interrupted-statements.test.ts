@@ -66,7 +66,7 @@ const STATEMENTS = [
 ];
 
 for (const sql of STATEMENTS) {
-  test(`KILL QUERY ends it: ${sql}`, async () => {
+  test(`KILL QUERY ends a statement that waits for a region leader: ${sql}`, async () => {
     const fixture = await open();
     const kill = () => fixture.world.settle(run(fixture.other, `KILL QUERY ${fixture.session.connectionId}`));
     await endsWith(fixture, sql, 1317, kill);
@@ -93,7 +93,7 @@ for (const sql of [
   'SELECT v FROM d.t',
   'SELECT v FROM d.t WHERE id = 2 FOR UPDATE',
 ]) {
-  test(`max_execution_time ends it: ${sql}`, async () => {
+  test(`max_execution_time ends a statement that waits for a region leader: ${sql}`, async () => {
     const fixture = await open(['SET max_execution_time = 2100']);
     await endsWith(fixture, sql, 3024, () => Promise.resolve());
   });

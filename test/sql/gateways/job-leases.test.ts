@@ -7,7 +7,7 @@ import { inTransaction } from '../../../sql/index.ts';
 import { isSameLease, type JobLease } from '../../../sql/schema/catalog/job-lease.ts';
 import { openTwoGateways } from './two-gateways.ts';
 
-test('a lease lasts while its owner is registered, or until its time, and each acquisition fences the last', async () => {
+test('a lease lasts while its owner is registered or until it expires, and a new owner fences the old one', async () => {
   const { world, a, b } = await openTwoGateways();
   const acquire = (found: JobLease | undefined): Promise<JobLease | undefined> =>
     world.settle(inTransaction(a.storage, (transaction) => a.layer.catalog.leases.acquire(transaction, found)));

@@ -40,7 +40,7 @@ async function waiting({ world }: TwoGateways, session: GatewaySession, sql: str
   return { done: running };
 }
 
-test('under the global read lock nobody commits, on no gateway', () =>
+test('the global read lock blocks commits on every gateway', () =>
   withTable(async (fixture) => {
     const { world, left, right, a, b } = fixture;
     const [early, local] = [b.session(), a.session()];
@@ -69,7 +69,7 @@ test('under the global read lock nobody commits, on no gateway', () =>
     ]);
   }));
 
-test('who waits longer than lock_wait_timeout gives up, and the end of a session frees what it had locked', () =>
+test('a wait for the global read lock ends at lock_wait_timeout, and closing a session releases its lock', () =>
   withTable(async ({ left, right }) => {
     await left.query('FLUSH TABLES WITH READ LOCK');
     await right.query('SET lock_wait_timeout = 1');
@@ -82,7 +82,7 @@ test('who waits longer than lock_wait_timeout gives up, and the end of a session
     await left.query('INSERT INTO t VALUES (2, 2)');
   }));
 
-test('LOCK TABLES holds writers of its tables back, and for writing readers, too', () =>
+test('LOCK TABLES READ blocks writers on all gateways, and LOCK TABLES WRITE also blocks readers', () =>
   withTable(async (fixture) => {
     const { world, left, right, b } = fixture;
     const other = b.session();
@@ -106,7 +106,7 @@ test('LOCK TABLES holds writers of its tables back, and for writing readers, too
     assert.deepEqual(await world.settle(read.done), [['1']]);
   }));
 
-test('a table that a transaction wrote is locked when that has ended, and others are written meanwhile', () =>
+test('LOCK TABLES waits for a transaction that wrote the table, without blocking other writers', () =>
   withTable(async (fixture) => {
     const { world, left, right, a, b } = fixture;
     await right.query('CREATE TABLE u (id INT PRIMARY KEY)');
@@ -121,7 +121,7 @@ test('a table that a transaction wrote is locked when that has ended, and others
     assert.deepEqual(await left.query('SELECT COUNT(*) FROM t'), [['4']]);
   }));
 
-test('a backup lock keeps schema changes of others away, and nobody from writing', () =>
+test('LOCK INSTANCE FOR BACKUP blocks DDL of other sessions, but no writes', () =>
   withTable(async (fixture) => {
     const { world, left, right } = fixture;
     await left.query('LOCK INSTANCE FOR BACKUP');
@@ -145,7 +145,7 @@ test('a session that ends while it waits for a lock leaves none behind', () =>
     await left.query('INSERT INTO t VALUES (3, 3)');
   }));
 
-test('locks of a gateway that fell silent end with its lease, and their connections are cut', () =>
+test('the global read lock of an unresponsive gateway expires with its lease, and its connection is closed', () =>
   withTable(async ({ world, left, right, b }) => {
     await right.query('FLUSH TABLES WITH READ LOCK');
     b.storage.hold();

@@ -21,7 +21,7 @@ test('forty concurrent increments of one counter all succeed', async () => {
   assert.equal(new Set(values).size, 40);
 });
 
-test('a conflict that never ends is thrown after twenty seconds', async () => {
+test('a persistent write conflict is thrown after twenty seconds of retries', async () => {
   const { world, storage } = await openCluster();
   const startMs = world.queue.nowMs;
   const conflict = new TransactionError('write-conflict', 'always');

@@ -44,7 +44,7 @@ async function assertIndexAgrees(session: GatewaySession): Promise<void> {
 }
 
 for (const seed of [1, 2, 3]) {
-  test(`an index and a copy have what both gateways wrote meanwhile, seed ${seed}`, () =>
+  test(`ADD INDEX and a copying ALTER TABLE include concurrent writes of both gateways, seed ${seed}`, () =>
     withTable(async ({ world, a, b }) => {
       let isOver = false;
       const writers = [a, b, b].map((gateway, i) =>
@@ -64,7 +64,7 @@ for (const seed of [1, 2, 3]) {
     }));
 }
 
-test('a change whose gateway fell silent is gone on with by the other one', () =>
+test('another gateway finishes the DDL job of an unresponsive gateway', () =>
   withTable(async ({ world, a, b }) => {
     const [changer, holder] = [a.session(), b.session()];
     await holder.query('BEGIN');

@@ -29,7 +29,7 @@ function connect({ layer }: Gateway, id: number): ClientSession {
   });
 }
 
-test('a replica that comes again through another gateway takes the place of its old connection', async () => {
+test('a replica that reconnects through another gateway replaces its old connection', async () => {
   const { world, a, b, close } = await openTwoGateways({ binlog: emptyLog });
   const read = async (session: ClientSession): Promise<void> => {
     session.registerReplica({ serverId: 9, host: 'here', port: 3306 });

@@ -206,7 +206,7 @@ test('an index lookup sees the writes of its own transaction', async () => {
   assert.deepEqual(await results(cluster), await results(single));
 });
 
-test('lost responses to batches change nothing', async () => {
+test('lost responses to batched requests do not change the results', async () => {
   let batches = 0;
   client.wire.beforeReply = (method, storeId) => {
     if ((method === 'pessimisticLockAll' || method === 'scanRanges') && ++batches % 2 === 1)
@@ -217,7 +217,7 @@ test('lost responses to batches change nothing', async () => {
   assert.ok(batches > 10, `${batches} batches`);
 });
 
-test('regions that split under the gateway change nothing', async () => {
+test('region splits that the gateway has not seen do not change the results', async () => {
   const keys = new Set<Key>();
   client.wire.beforeCall = (method, _storeId, [request]) => {
     if (method === 'scanRanges') keys.add((request as ScanRangesRequest).ranges.at(-1)?.start as Key);

@@ -37,7 +37,7 @@ async function open(t: TestContext, options: Partial<SqlOptions> = {}) {
   return { ...gateways, rows, run, startSlowJob, history };
 }
 
-test('a job deletes the expired rows of every kind of key, once in the cluster', async (t) => {
+test('a TTL job deletes expired rows with every kind of primary key, and runs once per cluster', async (t) => {
   const { world, rows, run, history } = await open(t);
   const tables = {
     plain: '(k INT, v INT, at DATETIME, KEY (at))',
@@ -111,7 +111,7 @@ test('another gateway resumes the job, and a row that was updated after the scan
   ]);
 });
 
-test('the condition is checked again when the row is deleted', async (t) => {
+test('the TTL condition is checked again when a row is deleted', async (t) => {
   const { world, rows, run, startSlowJob, history } = await open(t);
   await startSlowJob(6);
   await run('BEGIN', 'UPDATE t SET at = NOW() WHERE id = 5');
@@ -176,7 +176,7 @@ test('a replica expires no rows until it is promoted', async (t) => {
   assert.deepEqual(await rows('SELECT * FROM t'), []);
 });
 
-test('rows that cannot be deleted are counted, and do not keep the others of their batch', async (t) => {
+test('expired rows that cannot be deleted are counted, and the rest of their batch is deleted', async (t) => {
   const { world, rows, run, history } = await open(t);
   await run(
     'CREATE TABLE t (id INT PRIMARY KEY, at DATETIME)',
@@ -189,7 +189,7 @@ test('rows that cannot be deleted are counted, and do not keep the others of the
   assert.deepEqual(await rows("SELECT last_job_summary->'$.last_errno' FROM mysql.tidb_ttl_table_status"), ['1644']);
 });
 
-test('the clause is ignored with a warning while an older gateway runs', async (t) => {
+test('the TTL clause is ignored with a warning while an older gateway runs', async (t) => {
   const { world, a, rows, run } = await open(t);
   const lease = { registeredTs: 1n as Ts, leaseUntil: (2n ** 62n) as Ts, schemaVersion: 1000, acknowledged: [] };
   const value = encodeGateway({
@@ -222,7 +222,7 @@ test('a fractional interval is refused, and one from an earlier version deletes 
   assert.deepEqual(await rows('TABLE t'), []);
 });
 
-test('LIKE warns of an active TTL, and undoing TRUNCATE turns it off', async (t) => {
+test('CREATE TABLE … LIKE warns of an active TTL, and undoing TRUNCATE turns the TTL off', async (t) => {
   const { rows, run } = await open(t);
   await run(`CREATE TABLE t (at DATETIME) ${TTL}`, 'CREATE TABLE archive LIKE t');
   assert.match((await rows('SHOW WARNINGS')).join(), /'archive' inherits a TTL/);

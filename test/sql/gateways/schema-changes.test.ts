@@ -16,7 +16,7 @@ async function withTable(run: (gateways: TwoGateways) => Promise<void>): Promise
 
 const isError = (errno: number) => (error: unknown) => error instanceof SqlError && error.errno === errno;
 
-test('what one gateway defined is there on the other when the statement is over', () =>
+test('DDL is visible on the other gateway when the statement returns', () =>
   withTable(async ({ a, b }) => {
     const [left, right] = [a.session(), b.session()];
     await right.query('INSERT INTO d.t (v) VALUES (7)');
@@ -26,7 +26,7 @@ test('what one gateway defined is there on the other when the statement is over'
     await assert.rejects(left.query('SELECT * FROM d.t'), isError(1146));
   }));
 
-test('a change waits for writers on the other gateway and lets new ones pass', () =>
+test('DDL waits for open writers on the other gateway, and does not block new ones', () =>
   withTable(async ({ world, a, b }) => {
     const [left, right, late] = [a.session(), b.session(), b.session()];
     await right.query('BEGIN');
@@ -51,7 +51,7 @@ test('a change waits for writers on the other gateway and lets new ones pass', (
     }
   }));
 
-test('a change that waits too long gives up with 1205, and the table is free again', () =>
+test('DDL that waits too long fails with error 1205, and releases the table', () =>
   withTable(async ({ a, b }) => {
     const [left, right] = [a.session(), b.session()];
     await right.query('BEGIN');
@@ -63,7 +63,7 @@ test('a change that waits too long gives up with 1205, and the table is free aga
     assert.deepEqual(await left.query('SELECT id FROM d.t ORDER BY id'), [['1'], ['2']]);
   }));
 
-test('changes of one table on both gateways run one after the other', () =>
+test('DDL statements on one table from two gateways run one after the other', () =>
   withTable(async ({ world, a, b }) => {
     const changes: Promise<unknown>[] = [];
     for (let i = 0; i < 4; i++) {
@@ -75,14 +75,14 @@ test('changes of one table on both gateways run one after the other', () =>
     assert.deepEqual(columns.map(([name]) => name).sort(), ['a0', 'a1', 'a2', 'a3', 'b0', 'b1', 'b2', 'b3', 'id', 'v']);
   }));
 
-test('numbers of AUTO_INCREMENT are given out once', () =>
+test('two gateways never generate the same AUTO_INCREMENT value', () =>
   withTable(async ({ a, b }) => {
     const [left, right] = [a.session(), b.session()];
     for (let i = 0; i < 20; i++) await (i % 2 === 0 ? left : right).query(`INSERT INTO d.t (v) VALUES (${i})`);
     assert.deepEqual(await left.query('SELECT COUNT(*), COUNT(DISTINCT id) FROM d.t'), [['20', '20']]);
   }));
 
-test('a gateway that fell silent loses its lease, and what it had begun cannot commit', () =>
+test('an unresponsive gateway loses its schema lease, and its open transactions cannot commit', () =>
   withTable(async ({ world, a, b }) => {
     const [left, right] = [a.session(), b.session()];
     await right.query('BEGIN');
@@ -98,7 +98,7 @@ test('a gateway that fell silent loses its lease, and what it had begun cannot c
     assert.deepEqual(await left.query('SELECT v FROM d.t FORCE INDEX (by_v)'), [['2']]);
   }));
 
-test('a gateway that fell silent without being waited for goes on', () =>
+test('a gateway that stalls briefly while no DDL runs can still commit its transaction', () =>
   withTable(async ({ world, b }) => {
     const right = b.session();
     await right.query('BEGIN');
@@ -161,7 +161,7 @@ test('a gateway that cannot renew its lease fails statements with 8027', () =>
     await right.query('INSERT INTO d.t VALUES (1, 1)');
   }));
 
-test('a snapshot of one gateway does without what the other defined after it', () =>
+test('a snapshot does not see later DDL from another gateway', () =>
   withTable(async ({ a, b }) => {
     const [left, right] = [a.session(), b.session()];
     await left.query('INSERT INTO d.t VALUES (1, 10), (2, 20)');
@@ -178,7 +178,7 @@ test('a snapshot of one gateway does without what the other defined after it', (
     assert.deepEqual(await right.query('SELECT id FROM d.t FORCE INDEX (by_v) WHERE v = 20'), []);
   }));
 
-test('a snapshot has what the other gateway defined a moment before it', () =>
+test('a snapshot sees DDL that another gateway committed just before it', () =>
   withTable(async ({ world, a, b }) => {
     const [left, right] = [a.session(), b.session()];
     await left.query('INSERT INTO d.t VALUES (1, 10)');
@@ -193,7 +193,7 @@ test('a snapshot has what the other gateway defined a moment before it', () =>
     await world.settle(change);
   }));
 
-test('a read that a schema change overtakes is planned again', () =>
+test('a read is planned again if the schema changes while it waits for the store', () =>
   withTable(async ({ world, a, b }) => {
     const [left, right] = [a.session(), b.session()];
     await left.query('INSERT INTO d.t VALUES (1, 10), (2, 20)');
@@ -208,7 +208,7 @@ test('a read that a schema change overtakes is planned again', () =>
     }
   }));
 
-test('a gateway without a lease answers nothing that its schema may be wrong about', () =>
+test('a gateway without a schema lease delays reads until it has the current schema', () =>
   withTable(async ({ world, a, b }) => {
     const [left, right] = [a.session(), b.session()];
     await left.query('INSERT INTO d.t VALUES (1, 10)');

@@ -32,7 +32,7 @@ test('transactions use all shards, each uses one, and gateways never generate th
   await gateways.close();
 });
 
-test('the clauses have no effect while a gateway does not support them', async () => {
+test('AUTO_RANDOM and SHARD_ROW_ID_BITS have no effect while a gateway does not support them', async () => {
   const gateways = await openTwoGateways();
   const { a, world } = gateways;
   const lease = { registeredTs: 1n as Ts, leaseUntil: (2n ** 62n) as Ts, schemaVersion: 1000, acknowledged: [] };

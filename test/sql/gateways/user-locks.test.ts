@@ -17,7 +17,7 @@ async function withGateways(run: (gateways: TwoGateways) => Promise<void>): Prom
   await gateways.close();
 }
 
-test('a lock is one for all gateways', () =>
+test('a GET_LOCK lock is exclusive across all gateways', () =>
   withGateways(async ({ a, b }) => {
     const [left, right, other] = [a.session(), b.session(), a.session()];
     assert.equal(await value(left, "GET_LOCK('Job', 0)"), '1');
@@ -41,7 +41,7 @@ test('a lock is one for all gateways', () =>
     assert.equal(await value(left, "IS_USED_LOCK('job')"), null);
   }));
 
-test('waiting for a lock of the other gateway ends with it, or with the timeout', () =>
+test('GET_LOCK waits for a lock on another gateway until it is released or the timeout expires', () =>
   withGateways(async ({ world, a, b }) => {
     const [left, right] = [a.session(), b.session()];
     assert.equal(await value(left, "GET_LOCK('job', 0)"), '1');
@@ -57,7 +57,7 @@ test('waiting for a lock of the other gateway ends with it, or with the timeout'
     assert.equal(await value(left, "GET_LOCK('job', 0)"), '1', 'the end of a session frees its locks');
   }));
 
-test('many who want one lock have it one after the other', () =>
+test('sessions that compete for one user lock get it one at a time', () =>
   withGateways(async ({ world, a, b }) => {
     let holders = 0;
     let most = 0;
@@ -74,7 +74,7 @@ test('many who want one lock have it one after the other', () =>
     assert.equal(most, 1);
   }));
 
-test('locks of a gateway that fell silent are free when its lease is over, and their connections are cut', () =>
+test('user locks of an unresponsive gateway expire with its lease, and their connections are closed', () =>
   withGateways(async ({ world, a, b }) => {
     const [left, right] = [a.session(), b.session()];
     assert.equal(await value(right, "GET_LOCK('job', 0)"), '1');
@@ -90,7 +90,7 @@ test('locks of a gateway that fell silent are free when its lease is over, and t
     assert.equal(await value(b.session(), "GET_LOCK('job', 0)"), '0');
   }));
 
-test('KILL QUERY while a lock is waited for leaves nothing behind', () =>
+test('KILL QUERY during a GET_LOCK wait leaves no lock behind', () =>
   withGateways(async ({ world, a, b }) => {
     const [left, right, third] = [a.session(), b.session(), b.session()];
     const id = await value(right, 'CONNECTION_ID()');

@@ -104,7 +104,7 @@ test('a prepared transaction blocks writers, DDL and LOCK TABLES after its gatew
   await world.settle(b.layer.close());
 });
 
-test('of two gateways that decide at once, one succeeds and the other gets error 1397', async () => {
+test('of two gateways that finish one XA transaction at once, one succeeds and the other gets error 1397', async () => {
   const { world, one, other, close } = await open();
   let expected = 0;
   for (const verbs of [
@@ -223,7 +223,7 @@ test('with stores of an earlier version, XA PREPARE warns and stays on its gatew
   await close();
 });
 
-test('a forgotten transaction is shown to the operator', async () => {
+test('an XA transaction that stays prepared for long is reported to the operator', async () => {
   const warnings: unknown[] = [];
   const warn = ({ xid }: { xid: string }): number => warnings.push(xid);
   const logger = { warn, info: () => undefined } as unknown as Logger;

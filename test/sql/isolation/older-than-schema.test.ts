@@ -44,7 +44,7 @@ const all = [
   { id: 3, v: 30, w: 300 },
 ];
 
-test('no plan takes an index that is younger than the snapshot', async () => {
+test('no plan uses an index that was created after the snapshot', async () => {
   await reader.query('BEGIN');
   await reader.query(other);
   await writer.query('ALTER TABLE t ADD INDEX by_v (v), ADD UNIQUE by_w (w)');
@@ -77,7 +77,7 @@ test('no plan takes an index that is younger than the snapshot', async () => {
   assert.match(JSON.stringify(await rowsOf(reader, 'EXPLAIN FORMAT=BRIEF SELECT id FROM t WHERE v = 20')), /by_v/);
 });
 
-test('plans of others and of later transactions are not those of an old snapshot, nor the other way round', async () => {
+test('a snapshot older than the schema shares no cached plans with newer transactions', async () => {
   const sql = 'SELECT id FROM t WHERE v = ?';
   const ids = async (connection: Connection): Promise<unknown> => (await connection.execute(sql, [20]))[0];
   await reader.query('BEGIN');
@@ -93,7 +93,7 @@ test('plans of others and of later transactions are not those of an old snapshot
   assert.deepEqual(await ids(reader), [{ id: 1 }, { id: 2 }]);
 });
 
-test('locking reads and writes take the newest table', async () => {
+test('locking reads and writes use the newest schema, even under an older snapshot', async () => {
   await reader.query('BEGIN');
   await reader.query(other);
   await writer.query('ALTER TABLE t ADD INDEX by_v (v), ADD COLUMN x INT DEFAULT 5');
@@ -115,7 +115,7 @@ for (const change of [
   'DROP TABLE t',
   'RENAME TABLE t TO t2',
 ]) {
-  test(`a table that was read before stays what it was: ${change}`, async () => {
+  test(`a transaction that has read a table still reads the same rows after ${change}`, async () => {
     await reader.query('BEGIN');
     assert.deepEqual(await rowsOf(reader, 'SELECT * FROM t'), all);
     await writer.query(change);
@@ -126,7 +126,7 @@ for (const change of [
   });
 }
 
-test('a table that was read before a change of its columns and written after it is read with the new ones', async () => {
+test('a transaction that writes a table after its columns changed reads it with the new columns', async () => {
   await reader.query('BEGIN');
   await rowsOf(reader, 'SELECT * FROM t');
   await writer.query('ALTER TABLE t DROP COLUMN v, ADD COLUMN x INT DEFAULT 5');
@@ -160,7 +160,7 @@ for (const change of [
   }
 }
 
-test('with an index, rows written since and the old ones are seen together', async () => {
+test('after a concurrent ADD INDEX, a transaction sees both its snapshot and its own writes', async () => {
   await reader.query('BEGIN');
   await rowsOf(reader, 'SELECT * FROM t');
   await writer.query('ALTER TABLE t ADD INDEX by_v (v)');
@@ -169,7 +169,7 @@ test('with an index, rows written since and the old ones are seen together', asy
   await reader.query('COMMIT');
 });
 
-test('a table that a large file has filled since is empty', async () => {
+test('a table that was bulk loaded after a snapshot is empty in that snapshot', async () => {
   await writer.query('CREATE TABLE t2 (id INT PRIMARY KEY, v VARCHAR(1000))');
   await writer.query('SET GLOBAL local_infile = 1');
   await reader.query('START TRANSACTION WITH CONSISTENT SNAPSHOT');

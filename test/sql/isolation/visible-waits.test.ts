@@ -20,7 +20,7 @@ async function untilRows(connection: Connection, sql: string, count: number): Pr
   }
 }
 
-test('waits for rows and for a table without writers are told', async () => {
+test('row lock waits and metadata lock waits are shown in the system tables', async () => {
   const server = await startStoreServer();
   const [holder, updater, inserter, definer, watcher] = await Promise.all([1, 2, 3, 4, 5].map(() => server.connect()));
   assert.ok(holder && updater && inserter && definer && watcher);

@@ -16,7 +16,7 @@ const packed = join(
   ...['..', '..', '..', '..', 'test', 'sql', 'languages', 'columns-from-before'],
 );
 
-test('stored columns keep their order, and get that of their language when they are copied', async () => {
+test('columns of an earlier version keep their sort order until a rebuild applies their language collation', async () => {
   const dataDir = await unpackDirectory(packed);
   let db = await Shoal.create({ dataDir });
   const words = async (sql: string): Promise<unknown[]> => (await db.query<{ w: string }>(sql)).rows.map(({ w }) => w);

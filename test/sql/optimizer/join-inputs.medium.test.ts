@@ -79,7 +79,7 @@ test('contradictory comparisons read nothing, and their cached plan stays correc
   await checker.agrees('SELECT id FROM sale WHERE shop = 2 AND shop > 1');
 });
 
-test('NOT IN over several nullable columns looks up the rows that decide it', async () => {
+test('NOT IN over several nullable columns looks up only the rows that affect its result', async () => {
   const buyers = '(SELECT id, level FROM buyer)';
   await allExamine(200, [
     `SELECT id FROM sale WHERE id BETWEEN 1 AND 8 AND (buyer, shop) NOT IN ${buyers}`,

@@ -91,7 +91,7 @@ test('every kind of condition on the primary key gives the same rows through an 
   }
 });
 
-test('a loose index scan passes over the NULLs before the first groups', async () => {
+test('a loose index scan skips the NULLs before the first groups', async () => {
   await checker.run('CREATE TABLE sparse AS SELECT id, IF(id % 4 = 0, id, NULL) AS tag FROM plain_ids');
   await checker.rows('ALTER TABLE sparse ADD PRIMARY KEY (id), ADD KEY (tag)');
   await checker.rows('ANALYZE TABLE sparse');

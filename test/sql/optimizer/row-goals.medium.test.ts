@@ -17,7 +17,7 @@ async function allExamine(maxRows: number, statements: readonly string[]): Promi
   for (const statement of statements) await checker.examines(maxRows, statement);
 }
 
-test('an order passes through DISTINCT, GROUP BY, views, joins and subqueries', () =>
+test('index order is used through DISTINCT, GROUP BY, views, joins and subqueries', () =>
   allExamine(100, [
     'SELECT DISTINCT s.* FROM sale s ORDER BY s.id DESC LIMIT 5',
     'SELECT DISTINCT b.id FROM buyer b JOIN sale s ON s.buyer = b.id ORDER BY b.id DESC LIMIT 5',
@@ -94,7 +94,7 @@ test('few rows are looked up in views, joins and nested subqueries', () =>
       SELECT COUNT(*) FROM sale WHERE id IN (SELECT id FROM up)`,
   ]));
 
-test('IN and NOT IN look few values up, and tell NULL from FALSE', async () => {
+test('IN and NOT IN subqueries use lookups for few outer rows, and distinguish NULL from FALSE', async () => {
   const subqueries = ['SELECT buyer FROM sale', 'SELECT code FROM sale', 'SELECT id FROM sold'];
   for (const subquery of subqueries) {
     await allExamine(40, [

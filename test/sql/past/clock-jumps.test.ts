@@ -111,7 +111,7 @@ test('AS OF translates times since the jump, refuses times in it, and takes earl
   await assert.rejects(idsAt(during), { errno: 8135, message: /timestamps were 86400 s ahead of the clock/ });
 });
 
-test('a wall clock that was behind for a moment leaves no period behind', async () => {
+test('a brief backward jump of the wall clock is not kept in the clock history', async () => {
   const { clock, storage } = await open();
   const history = new ClockHistory(clock, storage);
   await history.observe();

@@ -23,7 +23,7 @@ async function open(t: TestContext, script: string) {
   return { ...server, undo };
 }
 
-test('only the differences are written, without triggers or ON UPDATE', async (t) => {
+test('FLASHBACK TO TIMESTAMP writes only the differences, without triggers or ON UPDATE', async (t) => {
   const { undo, check } = await open(
     t,
     `CREATE TABLE t (id INT PRIMARY KEY, u INT UNIQUE, v VARCHAR(9), g INT AS (u * 2), FULLTEXT (v),
@@ -40,7 +40,7 @@ test('only the differences are written, without triggers or ON UPDATE', async (t
   await check('SELECT @fired', '1');
 });
 
-test('it works across TRUNCATE, rebuilds and new indexes, with every kind of row key', async (t) => {
+test('FLASHBACK TO TIMESTAMP works across TRUNCATE, rebuilds and new indexes, with every kind of row key', async (t) => {
   const definitions = {
     heap: '(id INT, v INT)',
     counted: '(id INT PRIMARY KEY AUTO_INCREMENT, v INT)',
@@ -124,7 +124,7 @@ test('a flashback that cannot be done is refused and changes nothing', async (t)
   await fails(back('t'), 8055, /table 't'.*tidb_gc_life_time/);
 });
 
-test('it works across TRUNCATE PARTITION and changes of functional indexes', async (t) => {
+test('FLASHBACK TO TIMESTAMP works across TRUNCATE PARTITION and changes of functional indexes', async (t) => {
   const { undo, check } = await open(
     t,
     `CREATE TABLE p (id INT, v INT) PARTITION BY RANGE (id) SUBPARTITION BY KEY (v) SUBPARTITIONS 2

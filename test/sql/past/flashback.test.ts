@@ -19,7 +19,7 @@ async function open(t: TestContext) {
   return { ...server, warnings };
 }
 
-test('a dropped table comes back with its counter, triggers and statistics, and is not destroyed later', async (t) => {
+test('FLASHBACK recovers a dropped table with its counter, triggers and statistics, and GC leaves it alone', async (t) => {
   const { run, check, pass, start } = await open(t);
   await run('ANALYZE TABLE t UPDATE HISTOGRAM ON v');
   const shown = await run('SHOW CREATE TABLE t');
@@ -36,7 +36,7 @@ test('a dropped table comes back with its counter, triggers and statistics, and 
   await next.check('CHECK TABLE t', 'd.t check status OK');
 });
 
-test('partitions, hidden row ids and spatial indexes come back', async (t) => {
+test('FLASHBACK recovers partitions, hidden row ids and spatial indexes', async (t) => {
   const { run, check, pass } = await open(t);
   await run(`CREATE TABLE p (n INT) PARTITION BY HASH (n) PARTITIONS 3; INSERT INTO p VALUES (1), (2), (3);
     CREATE TABLE g (at POINT NOT NULL SRID 0, SPATIAL (at)); INSERT INTO g VALUES (POINT(1, 1));
@@ -62,7 +62,7 @@ test('TRUNCATE is undone in place while the table is empty, and otherwise under 
   await fails('TRUNCATE t; ALTER TABLE t ADD w INT; FLASHBACK TABLE t', 1050);
 });
 
-test('tables of the same name come back newest first, and never onto a taken name', async (t) => {
+test('dropped tables of the same name are recovered newest first, and never under a name in use', async (t) => {
   const { run, check, fails, warnings } = await open(t);
   await fails('DROP TABLE t; CREATE TABLE t (n INT); FLASHBACK TABLE t', 1050);
   await run('INSERT INTO t VALUES (7); DROP TABLE t');
@@ -75,7 +75,7 @@ test('tables of the same name come back newest first, and never onto a taken nam
   await fails('CREATE TEMPORARY TABLE own (n INT); DROP TABLE own; FLASHBACK TABLE own', 1105);
 });
 
-test('foreign keys hold again in both directions', async (t) => {
+test('foreign keys from and to a recovered table are enforced again', async (t) => {
   const { run, fails, warnings } = await open(t);
   await run(`CREATE TABLE c (id INT PRIMARY KEY, t INT REFERENCES t (id), up INT REFERENCES c (id));
     INSERT INTO c VALUES (1, 1, NULL); DROP TABLE c; RENAME TABLE t TO parent; FLASHBACK TABLE c TO child`);
@@ -87,7 +87,7 @@ test('foreign keys hold again in both directions', async (t) => {
   await fails('DROP TABLE child; ALTER TABLE parent MODIFY id BIGINT; FLASHBACK TABLE child', 3780);
 });
 
-test('a database comes back with everything in it, and under a new name refers to itself', async (t) => {
+test('FLASHBACK DATABASE recovers all objects, and updates their references if it renames the database', async (t) => {
   const { run, check, fails, pass, warnings } = await open(t);
   await run(`CREATE TABLE c (t INT REFERENCES t (id)); CREATE FUNCTION f() RETURNS INT DETERMINISTIC RETURN 5;
     CREATE VIEW v AS SELECT (d.id) + d.f() + f() AS n, 'd.t' AS s FROM t AS d; CREATE VIEW w AS SELECT MAX(n) AS n FROM v;
@@ -104,7 +104,7 @@ test('a database comes back with everything in it, and under a new name refers t
   await fails('FLASHBACK DATABASE d TO again', 1105);
 });
 
-test('one table can be taken out of a dropped database', async (t) => {
+test('a single table can be recovered from a dropped database', async (t) => {
   const { run, check, fails, warnings } = await open(t);
   await fails('CREATE TABLE s (n INT); CREATE DATABASE e; DROP DATABASE d; FLASHBACK TABLE d.t', 1049);
   await run('FLASHBACK TABLE d.t TO e.t; FLASHBACK DATABASE d');
@@ -128,7 +128,7 @@ test('a recovered table does not delete its expired rows', async (t) => {
   assert.match((await run('SHOW CREATE TABLE e')).join(), /TTL_ENABLE='OFF'/);
 });
 
-test('after the life time the table is gone, even if the life time is raised then', async (t) => {
+test('a dropped table cannot be recovered after the GC life time, even if that is then raised', async (t) => {
   const { run, check, fails, pass, layer, storage } = await open(t);
   const table = layer.catalog.snapshot().table('d', 't') ?? assert.fail();
   await run('DROP DATABASE d');
@@ -150,7 +150,7 @@ test('a flashback that loses the race with the destruction of the rows fails', a
   await fails('SELECT * FROM t', 1146);
 });
 
-test('a table cannot be taken back once the destruction of its rows has begun', async (t) => {
+test('a table cannot be recovered once GC has begun to delete its rows', async (t) => {
   const { run, fails, layer, storage } = await open(t);
   await run('DROP TABLE t');
   const destroy = t.mock.method(storage, 'destroyRange', () => fails('FLASHBACK TABLE t', 1105));

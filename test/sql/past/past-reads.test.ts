@@ -60,7 +60,7 @@ async function fails(sql: string, errno: number, message: string | RegExp): Prom
   });
 }
 
-test('a query reads as of a time, by key, by scan, in joins, subqueries and prepared', async () => {
+test('AS OF TIMESTAMP applies to point reads, scans, joins, subqueries and prepared statements', async () => {
   const asOf = `AS OF TIMESTAMP '${early}'`;
   assert.deepEqual(await values(`SELECT v FROM ${table} ${asOf}`), [10]);
   assert.deepEqual(await values(`SELECT v FROM ${table} ${asOf} WHERE id = 1`), [10]);
@@ -80,7 +80,7 @@ test('a query reads as of a time, by key, by scan, in joins, subqueries and prep
   );
 });
 
-test('the schema is that of the time, too', async () => {
+test('a historical read uses the schema of its timestamp', async () => {
   await connection.query(`ALTER TABLE ${table} ADD COLUMN w INT DEFAULT 7, ADD INDEX (v)`);
   assert.deepEqual(await rowsOf(connection, `SELECT * FROM ${table} AS OF TIMESTAMP '${early}' WHERE v = 10`), [
     { id: 1, v: 10 },
@@ -90,7 +90,7 @@ test('the schema is that of the time, too', async () => {
   assert.deepEqual(await values(`SELECT v FROM ${table} AS OF TIMESTAMP '${early}'`), [10]);
 });
 
-test('a transaction as of a time reads there throughout and writes nothing', async () => {
+test('a transaction with AS OF TIMESTAMP reads only at that timestamp, and cannot write', async () => {
   await connection.query(`START TRANSACTION READ ONLY AS OF TIMESTAMP '${early}'`);
   assert.deepEqual(await values(`SELECT v FROM ${table}`), [10]);
   assert.deepEqual(await values(`SELECT v FROM ${table} WHERE id = 1`), [10]);
@@ -106,7 +106,7 @@ test('a transaction as of a time reads there throughout and writes nothing', asy
   assert.deepEqual(await values(`SELECT v FROM ${table} WHERE id = 1`), [12]);
 });
 
-test('SET TRANSACTION as of a time is for the next transaction, or the next query', async () => {
+test('SET TRANSACTION … AS OF TIMESTAMP applies only to the next transaction or query', async () => {
   await connection.query(`SET TRANSACTION READ ONLY AS OF TIMESTAMP '${early}'`);
   assert.deepEqual(await values(`SELECT v FROM ${table}`), [10]);
   assert.deepEqual(await values(`SELECT v FROM ${table} ORDER BY id`), [11, 20]);
@@ -118,7 +118,7 @@ test('SET TRANSACTION as of a time is for the next transaction, or the next quer
   assert.deepEqual(await values(`SELECT v FROM ${table} ORDER BY id`), [11, 20]);
 });
 
-test('tidb_snapshot takes the whole session to a time until it is emptied', async () => {
+test('tidb_snapshot makes the session read at a past time until it is cleared', async () => {
   await connection.query(`SET tidb_snapshot = '${early}'`);
   assert.deepEqual(await values(`SELECT v FROM ${table}`), [10]);
   await fails(
@@ -133,7 +133,7 @@ test('tidb_snapshot takes the whole session to a time until it is emptied', asyn
   assert.deepEqual(await values(`SELECT v FROM ${table} ORDER BY id`), [11, 20]);
 });
 
-test('tidb_read_staleness reads so many seconds ago outside transactions, and leaves writes alone', async () => {
+test('tidb_read_staleness makes reads outside transactions stale, and does not affect writes', async () => {
   await connection.query('SET tidb_read_staleness = -3600');
   await fails(`SELECT v FROM ${table}`, 1049, /Unknown database/);
   await connection.query(`UPDATE past.${table} SET v = v + 1 WHERE id = 1`).then(
@@ -147,7 +147,7 @@ test('tidb_read_staleness reads so many seconds ago outside transactions, and le
   assert.deepEqual(await values(`SELECT v FROM ${table} WHERE id = 1`), [12]);
 });
 
-test('what is no time, or none of the past, is refused', async () => {
+test('AS OF TIMESTAMP refuses invalid and future times, locking reads and open transactions', async () => {
   await fails(
     `SELECT v FROM ${table} AS OF TIMESTAMP NOW() + INTERVAL 1 HOUR`,
     9006,

@@ -16,7 +16,7 @@ async function open(t: TestContext) {
   return server;
 }
 
-test('only the tables with the clause are read in the past', async (t) => {
+test('a write reads only the tables with AS OF TIMESTAMP in the past', async (t) => {
   const { run, check } = await open(t);
   await run('DELETE FROM t WHERE id < 3; UPDATE t SET v = 0');
   await run(`BEGIN; INSERT INTO t SELECT * FROM ${OLD} AS old WHERE id NOT IN (SELECT id FROM t)`);

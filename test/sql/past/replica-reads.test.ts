@@ -59,7 +59,7 @@ class NotingStorage implements Storage {
   }
 }
 
-test('reads go to the replicas that the session names, and nothing else does', async (context) => {
+test('only reads are routed to the replicas that tidb_replica_read selects', async (context) => {
   const regions = await openRegions(new MemoryEngine(), [], { asyncScans: false, overWire: false });
   const storage = new NotingStorage(regions);
   const sql = await SqlHarness.open(storage);
@@ -104,7 +104,7 @@ test('reads go to the replicas that the session names, and nothing else does', a
   assert.deepEqual(await noted(past), [undefined, { isStale: true }]);
 });
 
-test('tidb_replica_read takes the words of TiDB', async (context) => {
+test('tidb_replica_read accepts the same values as in TiDB', async (context) => {
   const sql = await SqlHarness.open();
   context.after(() => sql.close());
   for (const word of ['leader', 'prefer-leader', 'follower', 'leader-and-follower', 'closest-replicas', 'learner']) {

@@ -21,7 +21,7 @@ async function open(t: TestContext) {
 
 const PAST = "SELECT id FROM d.t AS OF TIMESTAMP '2026-01-01 00:00:00.500'";
 
-test('the life time is checked, kept over a restart, and decides how far back a query reads', async (t) => {
+test('the GC life time is validated, survives a restart, and limits how far back a query can read', async (t) => {
   const { sql, pass, start } = await open(t);
   await assert.rejects(sql.query("SET GLOBAL tidb_gc_life_time = 'soon'"), { errno: 1231 });
   await sql.query("SET GLOBAL tidb_gc_life_time = '1s'");
@@ -37,7 +37,7 @@ test('the life time is checked, kept over a restart, and decides how far back a 
   await assert.rejects(next.sql.query(PAST), { errno: 9006 });
 });
 
-test('a longer life time does not bring back what was collected', async (t) => {
+test('a longer GC life time does not make garbage collected versions readable', async (t) => {
   const { sql, pass, start } = await open(t);
   await sql.query('DELETE FROM d.t');
   await pass(HOUR_MS);

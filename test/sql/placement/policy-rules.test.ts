@@ -34,12 +34,12 @@ const MEANINGS: readonly (readonly [settings: PlacementSettings, rules: readonly
   [{ LEARNERS: 1, LEARNER_CONSTRAINTS: '[+region=c]' }, ['leader 1', 'voter 2', 'learner 1 & region in c']],
 ];
 
-test('options become rules as in TiDB', () => {
+test('placement options become the same placement rules as in TiDB', () => {
   for (const [settings, rules] of MEANINGS) assert.deepEqual(rulesOf(settings), rules, JSON.stringify(settings));
   assert.deepEqual(meaningOf({ SURVIVAL_PREFERENCES: '[region, host]' }).locationLabels, ['region', 'host']);
 });
 
-test('lists and dictionaries are read as YAML has them', () => {
+test('constraint lists and dictionaries are parsed as YAML', () => {
   const listed = (text: string) => {
     const flow = flowOf(text);
     return flow?.kind === 'list' ? flow.items : flow?.kind === 'dictionary' ? [...flow.entries] : flow;

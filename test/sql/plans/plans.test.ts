@@ -7,7 +7,7 @@ import { runPlanScript } from './plan-script.ts';
 const folder = join(import.meta.dirname, '..', '..', '..', '..', 'test', 'sql', 'plans');
 
 for (const name of readdirSync(folder).filter((file) => file.endsWith('.plans'))) {
-  test(`${name}: the planner makes of these queries what it made before`, async () => {
+  test(`${name}: the plans match the golden file`, async () => {
     const text = readFileSync(join(folder, name), 'utf8');
     assert.equal(await runPlanScript(text), text);
   });

@@ -54,7 +54,7 @@ describe('privileges of statements in every context', () => {
     });
   }
 
-  it('every kind has run, and no context has turned most statements away', (t) => {
+  it('every kind of statement has run, and no context has refused most statements', (t) => {
     t.diagnostic([...cellsRun].map(([name, count]) => `${name}: ${count}`).join(', '));
     assert.deepEqual(
       (isSampled ? cases.map(({ kind }) => kind) : STATEMENT_KINDS).filter((kind) => !kindsRun.has(kind)),

@@ -20,7 +20,7 @@ const RECORDS: Readonly<Record<string, string>> = {
     '{"user":"guest","host":"%","plugin":"caching_sha2_password","authentication":"","locked":false,"requireTls":false,"expired":false,"isRole":false,"grants":[],"roles":[],"defaultRoles":[]}',
 };
 
-test('accounts of earlier versions', async () => {
+test('accounts that earlier versions stored can log in and keep their privileges', async () => {
   const storage = await openTestStorage();
   await changeKeys(
     storage,

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { startSqlServer } from '../session/sql-server.ts';
 
-test('who may kill whose connection', async () => {
+test("KILL needs CONNECTION_ADMIN for another account's connection, and that is not enough for root's", async () => {
   const server = await startSqlServer();
   const root = await server.connect();
   await root.query('CREATE USER app@localhost, boss@localhost');

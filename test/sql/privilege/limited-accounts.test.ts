@@ -57,7 +57,7 @@ test('an event has the identity and the limits of its definer, not those of the 
   await assert.rejects(fire('writes'), { errno: 1044 });
 });
 
-test('FOR UPDATE takes more than SELECT in statements that write elsewhere', async () => {
+test('INSERT … SELECT … FOR UPDATE needs more than the SELECT privilege on its source table', async () => {
   const { connection } = await account('ALL ON own.*', 'SELECT ON d.t');
   await connection.query('INSERT INTO own.t SELECT a FROM d.t');
   await assert.rejects(connection.query('INSERT INTO own.t SELECT a FROM d.t FOR UPDATE'), { errno: 1142 });

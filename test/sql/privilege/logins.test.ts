@@ -25,7 +25,7 @@ async function certificate(name: string, ca?: { readonly key: string; readonly c
   return { key: made.private, cert: made.cert };
 }
 
-test('REQUIRE X509, SUBJECT and ISSUER let in who has a certificate of the authority in ca.pem', async (t) => {
+test('REQUIRE X509, SUBJECT and ISSUER admit clients with a matching certificate of the CA in ca.pem', async (t) => {
   const directory = await mkdtemp(join(tmpdir(), 'shoal-logins-'));
   t.after(() => rm(directory, { recursive: true }));
   const authority = await certificate('ca');
@@ -63,7 +63,7 @@ test('REQUIRE X509, SUBJECT and ISSUER let in who has a certificate of the autho
   await assert.rejects(certificateIn(realEnv.disk, realEnv.clock, directory), /ca\.pem is not a PEM certificate/);
 });
 
-test('a random password is told once and lets its account in', async (t) => {
+test('a random password is returned once, and logs its account in', async (t) => {
   const server = await startSqlServer();
   t.after(() => server.close());
   const root = await server.connect();
@@ -101,7 +101,7 @@ test('validate_password refuses what is too weak for its policy', async (t) => {
   await assert.rejects(root.query('ALTER USER a IDENTIFIED BY RANDOM PASSWORD'), { errno: 1819 });
 });
 
-test('passwords over HTTP and gRPC meet the same rules', async (t) => {
+test('logins over HTTP and gRPC follow dual passwords, password expiry and failed-login locking', async (t) => {
   const server = await startSqlServer();
   t.after(() => server.close());
   const root = await server.connect();
@@ -115,7 +115,7 @@ test('passwords over HTTP and gRPC meet the same rules', async (t) => {
   await assert.rejects(logIn('three'), { errno: 3955 });
 });
 
-test('blocks end with their days, and limits with their hour', () => {
+test('failed-login locks and hourly resource limits expire after their periods', () => {
   let nowMs = 100 * DAY_MS;
   const usage = new AccountUsage({ ...realEnv.clock, nowMs: () => nowMs, monotonicMs: () => nowMs });
   const limits = { max_queries_per_hour: 1 };

@@ -10,7 +10,7 @@ import { parseScript, playScript, printScript } from './script-file.ts';
 const folder = join(import.meta.dirname, '..', '..', '..', '..', 'test', 'sql', 'privilege', 'scripts');
 
 for (const name of readdirSync(folder)) {
-  test(name, async () => {
+  test(`the privilege script ${name} has the same results as in MySQL`, async () => {
     const server = await startSqlServer();
     const text = readFileSync(join(folder, name), 'utf8');
     const played = await playScript(parseScript(text), { host: '127.0.0.1', port: server.port });

@@ -24,7 +24,7 @@ describe('privileges of statements', () => {
     await server.close();
   });
 
-  it('every kind has a case, and the cases are of the kinds they say', () => {
+  it('every kind of statement has a test case, and each case parses as its declared kind', () => {
     const kinds = new Set<string>(STATEMENT_CASES.map(({ kind }) => kind));
     assert.deepEqual(
       STATEMENT_KINDS.filter((kind) => !kinds.has(kind)),

@@ -61,7 +61,7 @@ test('tls_version decides which protocol versions new connections may use', asyn
   await assert.rejects(negotiated({}), { code: 'HANDSHAKE_NO_SSL_SUPPORT' });
 });
 
-test('a Flight SQL caller is let in only as long as its password would be', async (t) => {
+test('a Flight SQL login stays valid only while a new login with its password would succeed', async (t) => {
   const server = await startSqlServer();
   const { clock, random } = realEnv;
   const logins = new Logins({ clock, random, sessions: server.sql.sessions, newConnectionId: () => 77 }, false);

@@ -47,7 +47,7 @@ after(async () => {
 });
 
 for (const overWire of [false, true]) {
-  test(`lookups answer as without push-down${overWire ? ', as messages' : ''}`, async () => {
+  test(`index lookups return the same rows with and without pushdown${overWire ? ', serialized' : ''}`, async () => {
     const ways = overWire ? asMessages : inProcess;
     for (const table of ['t', 'u', 'h', 'w']) {
       for (const text of [
@@ -66,7 +66,7 @@ for (const overWire of [false, true]) {
     }
   });
 
-  test(`lookups beside buffered writes${overWire ? ', as messages' : ''}`, async () => {
+  test(`index lookups with pushdown see the transaction's own writes${overWire ? ', serialized' : ''}`, async () => {
     const ways = overWire ? asMessages : inProcess;
     const sql = ways.pushed;
     const found = async (): Promise<unknown> =>
@@ -85,7 +85,7 @@ for (const overWire of [false, true]) {
   });
 }
 
-test('EXPLAIN shows both halves', async () => {
+test('EXPLAIN shows the pushed-down index side and table side of an index lookup', async () => {
   const text = "explain format=brief select upper(c) from t force index (b) where b > 3 and b % 2 = 0 and c like 'v%'";
   const { rows } = await inProcess.pushed.query(text);
   assert.deepEqual(

@@ -4,7 +4,7 @@ import { queries } from './queries.ts';
 import { TwoWays } from './regions.ts';
 
 for (const overWire of [false, true]) {
-  describe(`answers with and without push-down, over one region and over many${overWire ? ', as messages' : ''}`, () => {
+  describe(`pushdown over many regions changes no result${overWire ? ', serialized' : ''}`, () => {
     let ways: TwoWays;
     before(async () => {
       ways = await TwoWays.open(
@@ -24,7 +24,7 @@ for (const overWire of [false, true]) {
         assert.deepEqual(pushed, plain);
       });
     }
-    it('shows what the stores compute', async () => {
+    it('EXPLAIN shows which operators run on the stores', async () => {
       const { rows } = await ways.pushed.query("explain format=brief select b, avg(d) from t where c > 'a' group by b");
       assert.deepEqual(
         rows.map(([id, , task]) => `${id} ${task}`),

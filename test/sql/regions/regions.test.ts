@@ -35,7 +35,7 @@ async function tableId(name: string): Promise<number> {
   return row?.['TABLE_ID'] as number;
 }
 
-test('a table is split between whole numbers, and its rows are read and written across the regions', async () => {
+test('SPLIT TABLE divides an integer range, and rows are read and written across the regions', async () => {
   await connection.query('CREATE TABLE t (id BIGINT PRIMARY KEY, v INT)');
   for (let id = 0; id < 100_000; id += 10_000) await connection.query(`INSERT INTO t VALUES (${id}, ${id / 10_000})`);
   assert.deepEqual(await rows('SPLIT TABLE t BETWEEN (0) AND (100000) REGIONS 10'), [
@@ -77,7 +77,7 @@ test('a table is split between whole numbers, and its rows are read and written 
   assert.deepEqual(await rows('SELECT SUM(v) AS s FROM t'), [{ s: '55' }]);
 });
 
-test('indexes, text keys and hidden row ids are split, too', async () => {
+test('SPLIT TABLE works on indexes, string keys and hidden row ids', async () => {
   await connection.query('CREATE TABLE i (id INT PRIMARY KEY, name VARCHAR(20), KEY by_name (name))');
   await connection.query("INSERT INTO i VALUES (1, 'anna'), (2, 'mia'), (3, 'zoe')");
   const split = await rows("SPLIT TABLE i INDEX by_name BY ('h'), ('p')");
@@ -99,7 +99,7 @@ test('indexes, text keys and hidden row ids are split, too', async () => {
   assert.equal((await rows('SHOW TABLE h REGIONS')).length, 4);
 });
 
-test('splits that make no sense are refused', async () => {
+test('SPLIT TABLE refuses invalid arguments', async () => {
   await connection.query('CREATE TABLE s (id INT PRIMARY KEY)');
   const because = 'Failed to split region ranges: ';
   await fails(
@@ -122,7 +122,7 @@ test('splits that make no sense are refused', async () => {
   await fails('SHOW TABLE none REGIONS', 1146, "Table 'regions.none' doesn't exist");
 });
 
-test('the system tables tell of regions, their peers and the store', async () => {
+test('the system tables show regions, their peers and the store', async () => {
   const regions = await rows('SELECT DISTINCT REGION_ID FROM information_schema.tikv_region_status');
   const unled = 'SELECT 1 FROM information_schema.tikv_region_peers GROUP BY REGION_ID HAVING SUM(IS_LEADER) = 0';
   while ((await rows(unled)).length > 0);

@@ -44,7 +44,7 @@ test('the implicit attributes of TIMESTAMP columns are spelled out', () => {
   );
 });
 
-test('only the names of databases, tables and their aliases are folded', () => {
+test('only the names of databases, tables and their aliases are converted to lower case', () => {
   // The names in angle brackets are those to fold.
   for (const marked of [
     'CREATE DATABASE <`Été`>',

@@ -41,13 +41,13 @@ test('a stored password has the length MySQL gives it', () => {
   assert.equal(hashCachingSha2Password('x', Buffer.alloc(20, 65)).length, 70);
 });
 
-test('caching_sha2_password over TLS, full and then fast', async () => {
+test('caching_sha2_password over TLS supports full and then fast authentication', async () => {
   await logIn({ user: 'sha2', password: 'geheim', ...TLS });
   await logIn({ user: 'sha2', password: 'geheim', ...TLS });
   await assert.rejects(logIn({ user: 'sha2', password: 'falsch', ...TLS }), { errno: 1045, sqlState: '28000' });
 });
 
-test('caching_sha2_password without TLS, by RSA', async () => {
+test('caching_sha2_password without TLS authenticates through RSA', async () => {
   const fresh = await startEchoServer();
   const options = { host: '127.0.0.1', port: fresh.port, user: 'sha2' };
   await assert.rejects(mysql.createConnection({ ...options, password: 'falsch' }), { errno: 1045 });
@@ -58,7 +58,7 @@ test('caching_sha2_password without TLS, by RSA', async () => {
   await fresh.server.close();
 });
 
-test('caching_sha2_password without TLS where the certificate has an elliptic curve key', async () => {
+test('caching_sha2_password works without TLS when the certificate has an elliptic curve key', async () => {
   const { cert, private: key } = await generate([{ name: 'commonName', value: 'shoal' }], { keyType: 'ec' });
   const fresh = await startEchoServer({ tls: { key, certificate: cert } });
   const options = { host: '127.0.0.1', port: fresh.port, user: 'sha2', password: 'geheim' };
@@ -69,18 +69,18 @@ test('caching_sha2_password without TLS where the certificate has an elliptic cu
   await fresh.server.close();
 });
 
-test('sha256_password: the password itself, inside TLS', async () => {
+test('sha256_password over TLS accepts only the correct password', async () => {
   await logIn({ user: 'sha256', password: 'geheim', ...TLS });
   await assert.rejects(logIn({ user: 'sha256', password: 'falsch', ...TLS }), { errno: 1045 });
   await assert.rejects(logIn({ user: 'sha256', ...TLS }), { errno: 1045 });
 });
 
-test('sha256_password without TLS: the password is sent under the key of the server', async () => {
+test("sha256_password without TLS accepts a password encrypted with the server's public key", async () => {
   await logIn({ user: 'sha256', password: 'geheim' });
   await assert.rejects(logIn({ user: 'sha256', password: 'falsch' }), { errno: 1045 });
 });
 
-test('mysql_native_password through an authentication switch', async () => {
+test('mysql_native_password logs in through an authentication switch', async () => {
   await logIn({ user: 'native', password: 'geheim' });
   await assert.rejects(logIn({ user: 'native', password: 'falsch' }), {
     errno: 1045,
@@ -88,7 +88,7 @@ test('mysql_native_password through an authentication switch', async () => {
   });
 });
 
-test('no password where one is stored, and the other way round', async () => {
+test('a missing password is refused, and so is a password for an account without one', async () => {
   await assert.rejects(logIn({ user: 'sha2' }), {
     message: "Access denied for user 'sha2'@'localhost' (using password: NO)",
   });
@@ -104,14 +104,14 @@ test('an unknown account is refused like a wrong password', async () => {
   await assert.rejects(logIn({ user: 'nobody' }), { errno: 1045 });
 });
 
-test('locked accounts, accounts that need TLS, unknown databases', async () => {
+test('a login fails for a locked account, without required TLS, or with an unknown database', async () => {
   await assert.rejects(logIn({ user: 'locked' }), { errno: 3118 });
   await assert.rejects(logIn({ user: 'tls_only', password: 'geheim' }), { errno: 1045 });
   await logIn({ user: 'tls_only', password: 'geheim', ...TLS });
   await assert.rejects(logIn({ user: 'root', database: 'nowhere' }), { errno: 1049, sqlState: '42000' });
 });
 
-test('the session learns user, host, attributes and TLS', async () => {
+test("the session receives the client's host, connection attributes and TLS state", async () => {
   await logIn({ user: 'root', connectAttributes: { program_name: 'probe' }, ...TLS });
   const identity = echo.sessions.at(-1)?.identity;
   assert.equal(identity?.host, 'localhost');
@@ -119,7 +119,7 @@ test('the session learns user, host, attributes and TLS', async () => {
   assert.equal(identity?.tls, true);
 });
 
-test('a compressed connection', async () => {
+test('queries work over a compressed connection', async () => {
   const connection = await mysql.createConnection({ host: '127.0.0.1', port: echo.port, user: 'root', compress: true });
   const [rows] = await connection.query('numbers 5000');
   assert.equal((rows as object[]).length, 5000);
@@ -128,7 +128,7 @@ test('a compressed connection', async () => {
   await connection.end();
 });
 
-test('beyond max_connections the answer is 1040, and others are unharmed', async () => {
+test('a connection beyond max_connections gets error 1040, and the others keep working', async () => {
   const small = await startEchoServer({ maxConnections: 1 });
   const options = { host: '127.0.0.1', port: small.port, user: 'root' };
   const first = await mysql.createConnection(options);

@@ -22,28 +22,28 @@ function described(type: FieldType, results: string | null): readonly string[] {
   });
 }
 
-test('text has no decimals as a column, unspecified ones as a value', () => {
+test('a string has decimals=0 as a table column, and decimals=31 as an expression', () => {
   assert.deepEqual(described(fieldTypes.varchar(20), 'utf8mb4'), [
     'VAR_STRING length=80 decimals=0 charset=255 flags=-',
     'VAR_STRING length=80 decimals=31 charset=255 flags=-',
   ]);
 });
 
-test('computed numbers are binary', () => {
+test('numeric expressions have the BINARY flag, and numeric table columns do not', () => {
   assert.deepEqual(described(fieldTypes.bigint(), 'utf8mb4'), [
     'LONGLONG length=20 decimals=0 charset=63 flags=-',
     'LONGLONG length=20 decimals=0 charset=63 flags=BINARY',
   ]);
 });
 
-test('JSON is text where it is computed', () => {
+test('a JSON expression has the result character set, and a JSON column is binary', () => {
   assert.deepEqual(described(json, 'latin1'), [
     'JSON length=4294967295 decimals=0 charset=63 flags=BLOB+BINARY',
     'JSON length=1073741823 decimals=31 charset=8 flags=BINARY',
   ]);
 });
 
-test('the length of TEXT follows the character set of results, and is its own without one', () => {
+test('the reported length of TEXT follows character_set_results, unless that is NULL or binary', () => {
   const length = (results: string | null): string => described(latinText, results)[0]?.split(' ')[1] ?? '';
   assert.deepEqual([null, 'binary', 'latin1', 'utf8mb4'].map(length), [
     'length=65535',
@@ -53,7 +53,7 @@ test('the length of TEXT follows the character set of results, and is its own wi
   ]);
 });
 
-test('names and messages come in the character set of results', () => {
+test('column names and error messages are encoded in character_set_results', () => {
   const latin1 = resultCharsetOf('latin1', undefined);
   const out = new PacketBuffer();
   writeColumnDefinition(out, { ...column('é', fieldTypes.bigint()), ...COMPUTED }, latin1);
@@ -61,7 +61,7 @@ test('names and messages come in the character set of results', () => {
   assert.equal(Buffer.from(messageBytes("no column 'é✓🐟'", latin1)).toString('latin1'), "no column 'é\\2713?'");
 });
 
-test('codes that only one character set has are question marks in others', () => {
+test('a character without a Unicode mapping becomes a question mark in another character set', () => {
   const japanese = fieldTypes.varchar(10, findCollation('ujis_japanese_ci'));
   const text = japanese.charset.decode(Buffer.from('a2afa4a2', 'hex')) ?? '';
   const sent = (results: string | null): string =>

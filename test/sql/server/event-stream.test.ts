@@ -26,7 +26,7 @@ async function expectEnd(client: RawClient): Promise<void> {
   assert.equal(await client.receive(), undefined);
 }
 
-test('events come as packets, numbered through, and the connection ends behind them', async () => {
+test('binlog events arrive with consecutive sequence ids, and the connection closes after the last', async () => {
   const client = await loggedIn(server.port);
   client.send(dump('300x20'));
   for (let i = 0; i < 300; i++) {
@@ -44,14 +44,14 @@ test('an event that does not fit one packet comes in several', async () => {
   await expectEnd(client);
 });
 
-test('what a client says while it reads is not answered', async () => {
+test('client packets during a binlog dump are ignored', async () => {
   const client = await loggedIn(server.port);
   client.send(dump('2000x1000'), PING, Buffer.from('garbage that is no packet'), PING);
   for (let i = 0; i < 2000; i++) assert.equal((await client.receive())?.length, 1001);
   await expectEnd(client);
 });
 
-test('a client that does not read holds up its own stream only, and ends it by leaving', async () => {
+test('a client that stops reading stalls only its own dump, which ends when it disconnects', async () => {
   const client = await loggedIn(server.port);
   client.pause();
   client.send(dump('1000000x1000'));
@@ -65,7 +65,7 @@ test('a client that does not read holds up its own stream only, and ends it by l
   assert.ok((session?.sentEvents ?? 0) < 100_000, `${session?.sentEvents} events were sent to nobody`);
 });
 
-test('a dump that is cut short is refused, and the connection ends', async () => {
+test('a truncated dump command gets error 1835, and the connection closes', async () => {
   const commands = [
     Buffer.from([0x12]),
     Buffer.from([0x12, 4, 0, 0]),
@@ -79,7 +79,7 @@ test('a dump that is cut short is refused, and the connection ends', async () =>
   }
 });
 
-test('bytes that are no set of GTIDs are refused', async () => {
+test('a dump command with a malformed GTID set gets error 1773', async () => {
   const client = await loggedIn(server.port);
   const command = Buffer.concat([Buffer.alloc(19), Buffer.from([7, 0, 0, 0]), Buffer.from('garbage')]);
   command[0] = 0x1e;

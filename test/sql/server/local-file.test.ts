@@ -53,7 +53,7 @@ test('a file much larger than the buffers arrives whole', async () => {
   await connection.end();
 });
 
-test('a client that goes away ends its load', async () => {
+test('a client disconnect ends its LOAD DATA LOCAL', async () => {
   const connection = await connect();
   const session = echo.sessions.at(-1);
   connection.on('error', () => undefined);
@@ -64,7 +64,7 @@ test('a client that goes away ends its load', async () => {
   await closed(session);
 });
 
-test('a client that stops sending is told 1159 after net_read_timeout and cut off', async () => {
+test('a client that stops sending gets error 1159 after net_read_timeout, and is disconnected', async () => {
   const connection = await connect();
   const session = echo.sessions.at(-1);
   assert.ok(session !== undefined);

@@ -55,7 +55,7 @@ test('unknown commands are answered with 1047 and the connection goes on', async
   client.destroy();
 });
 
-test('an empty command packet is no command', async () => {
+test('an empty command packet gets error 1047', async () => {
   const client = await loggedIn(echo.port);
   client.send(packet(0, Buffer.alloc(0)));
   assert.equal(await client.errorNumber(), 1047);
@@ -117,7 +117,7 @@ function stored(bytes: Buffer, sequence = 0): Buffer {
   return Buffer.concat([header, bytes]);
 }
 
-test('sequence ids inside compressed frames are not looked at', async () => {
+test('sequence ids inside compressed frames are not checked', async () => {
   const client = await loggedIn(echo.port, COMPRESS);
   client.send(stored(packet(7, Buffer.from('\x03echo'))));
   const answer = await client.receiveBytes(7 + 4 + 1);
@@ -134,7 +134,7 @@ test('the response to two compressed frames continues their numbering', async ()
   client.destroy();
 });
 
-test('a client that is not let in gets no SQL state', async () => {
+test('an error that refuses a connection before the handshake has no SQLSTATE', async () => {
   const full = await startEchoServer({ maxConnections: 0 });
   const client = new RawClient(full.port);
   assert.equal((await client.receive())?.toString('latin1'), '\xff\x10\x04Too many connections');
@@ -154,7 +154,7 @@ test('a packet above max_allowed_packet is answered with 1153 and not kept', asy
   client.destroy();
 });
 
-test('a packet that arrives byte by byte, and many packets that arrive at once', async () => {
+test('packets are processed whether they arrive byte by byte or several at once', async () => {
   const client = await loggedIn(echo.port);
   const query = packet(0, Buffer.from('\x03numbers 3'));
   for (const byte of query) client.send(Buffer.from([byte]));
@@ -170,7 +170,7 @@ test('a packet that arrives byte by byte, and many packets that arrive at once',
   client.destroy();
 });
 
-test('long data and cursors', async () => {
+test('a parameter sent with COM_STMT_SEND_LONG_DATA is returned whole through a cursor', async () => {
   const client = await loggedIn(echo.port);
   client.send(packet(0, Buffer.from('\x16echo ?')));
   for (let i = 0; i < 3; i++) await client.receive();
@@ -196,7 +196,7 @@ test('a connection that never answers the greeting is closed after connect_timeo
   await hasty.server.close();
 });
 
-test('an idle connection is told 4031 and closed', async () => {
+test('an idle connection gets error 4031 and is closed', async () => {
   const client = await loggedIn(echo.port);
   const session = echo.sessions.at(-1);
   assert.ok(session !== undefined);

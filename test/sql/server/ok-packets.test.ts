@@ -12,7 +12,7 @@ before(async () => {
 
 after(() => echo.server.close());
 
-test('the info of an OK packet has its length, whether or not the client tracks the session', async () => {
+test('the info of an OK packet has a length prefix, with and without CLIENT_SESSION_TRACK', async () => {
   for (const capabilities of [0, SESSION_TRACK]) {
     const client = await loggedIn(echo.port, capabilities);
     client.send(packet(0, Buffer.from('\x03do something')));

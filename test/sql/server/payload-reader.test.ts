@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { canonicalInt } from '../../../engine/index.ts';
 import { PayloadReader } from '../../../sql/protocol/mysql/wire/payload-reader.ts';
 
-test('eight bytes are a number as far as that is exact, with and without a sign', () => {
+test('signed and unsigned 64-bit integers are read as numbers if that is exact, and otherwise as bigints', () => {
   for (const edge of [0n, 2n ** 31n, 2n ** 32n, 2n ** 53n, 2n ** 63n, -(2n ** 32n), -(2n ** 53n)]) {
     for (const value of [edge - 1n, edge, edge + 1n]) {
       const bytes = Buffer.alloc(8);

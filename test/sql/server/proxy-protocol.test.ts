@@ -43,7 +43,7 @@ const IPV6 = '20010db8000000000000000000000007';
 const IPV6_LOOPBACK = '1'.padStart(32, '0');
 const NO_HEADER = Buffer.alloc(0);
 
-test('both versions give the address of the client in canonical form', () => {
+test('PROXY protocol v1 and v2 give the address of the client in canonical form', () => {
   assert.equal(hostOf(v1('TCP4 192.0.2.7 10.0.0.1 50000 3306')), '192.0.2.7');
   assert.equal(hostOf(v1('TCP6 2001:DB8:0:0:0:0:0:7 ::1 50000 3306')), '2001:db8::7');
   assert.equal(hostOf(v1('TCP6 ::ffff:192.0.2.7 ::1 50000 3306')), '192.0.2.7');

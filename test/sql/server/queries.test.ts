@@ -94,13 +94,13 @@ function addAllTypes(): void {
 
 const SHOWN = Object.fromEntries(VALUES.map(({ name, shown }) => [name, shown]));
 
-test('every type in the text protocol', async () => {
+test('every type keeps its value in the text protocol', async () => {
   addAllTypes();
   const [rows] = await connection.query('all types');
   assert.deepEqual({ ...(rows as object[])[0] }, SHOWN);
 });
 
-test('every type in the binary protocol', async () => {
+test('every type keeps its value in the binary protocol', async () => {
   addAllTypes();
   const [rows] = await connection.execute('all types');
   assert.deepEqual({ ...(rows as object[])[0] }, SHOWN);
@@ -129,21 +129,21 @@ test('errors carry number, state and message, and the connection lives on', asyn
   await connection.ping();
 });
 
-test('a defect is answered with 1105 and reported', async () => {
+test('an internal error is reported, and the client gets error 1105', async () => {
   const before = echo.internalErrors.length;
   await assert.rejects(connection.query('boom'), { errno: 1105 });
   assert.equal(echo.internalErrors.length, before + 1);
   await connection.ping();
 });
 
-test('a defect in the middle of a row is answered with 1105, too', async () => {
+test('an internal error in the middle of a row gives the client error 1105', async () => {
   const columns = [column('n', fieldTypes.bigint()), column('d', fieldTypes.date())];
   echo.answers.set('a number for a date', { columns, rows: [[1, 2]] });
   await assert.rejects(connection.query('a number for a date'), { errno: 1105 });
   await connection.ping();
 });
 
-test('several statements in one packet answer several results', async () => {
+test('several statements in one packet return several results', async () => {
   const [results] = await connection.query('numbers 2;do it;numbers 1');
   const [first, second, third] = results as unknown as [object[], mysql.ResultSetHeader, object[]];
   assert.deepEqual(
@@ -217,7 +217,7 @@ test('a statement is executed again without types being sent', async () => {
   await statement.close();
 });
 
-test('ping, change of database, change of user', async () => {
+test('COM_CHANGE_USER switches the user and the database, and COM_PING works afterwards', async () => {
   const other = await mysql.createConnection({ host: '127.0.0.1', port: echo.port, user: 'root', database: 'first' });
   assert.equal(echo.sessions.at(-1)?.database, 'first');
   await other.changeUser({ user: 'native', password: 'geheim', database: 'second' });

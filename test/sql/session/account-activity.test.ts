@@ -49,7 +49,7 @@ test('statements are counted by account, user and host', async () => {
   assert.deepEqual(await rowsOf(root, counted), []);
 });
 
-test('connections tell what they run, their transactions and their clients', async () => {
+test('performance_schema shows the statement, transaction and attributes of each connection', async () => {
   const other = await server.connect({ user: 'app', connectAttributes: { program_name: 'shop' } });
   await other.query('START TRANSACTION READ ONLY');
   await other.query('SELECT * FROM d.t');

@@ -8,7 +8,7 @@ import { hostMatches, hostRank } from '../../../sql/schema/privilege/host-patter
 import { serverUuid } from '../../../sql/session/replication/server-uuid.ts';
 import { openCluster } from '../../tikv-lite/client/cluster.ts';
 
-test('host patterns', () => {
+test('host patterns match by wildcard, netmask, CIDR prefix and loopback address', () => {
   assert.ok(hostMatches('%', '10.0.0.1'));
   assert.ok(hostMatches('10.0.%', '10.0.0.1'));
   assert.ok(!hostMatches('10.0.%', '10.1.0.1'));
@@ -22,7 +22,7 @@ test('host patterns', () => {
   assert.ok(!hostMatches('localhost', '10.0.0.1'));
 });
 
-test('the most specific pattern comes first', () => {
+test('the most specific host pattern sorts first', () => {
   const patterns = ['%', '10.%', 'localhost', '10.0.%', '10.0.0.0/8'];
   patterns.sort((left, right) => hostRank(left) - hostRank(right));
   assert.deepEqual(patterns, ['localhost', '10.0.0.0/8', '10.0.%', '10.%', '%']);
@@ -68,7 +68,7 @@ test('grants are added, merged, revoked and written like MySQL writes them', () 
   assert.equal(removeGrant(grants, { schema: 'other', object: '*' }, [privilege('SELECT')]), undefined);
 });
 
-test('a new store has root, changes survive, other readers see them', async () => {
+test('a new account store has only root, and its changes are visible to other instances', async () => {
   const { storage } = await openCluster();
   const store = await AccountStore.open(storage);
   assert.deepEqual(

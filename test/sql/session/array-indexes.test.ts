@@ -21,7 +21,7 @@ const CONDITIONS = [
 ] as const;
 
 for (const definition of TABLES) {
-  test(definition, async (t) => {
+  test(`a multi-valued index finds the same rows as a full scan after DML: ${definition}`, async (t) => {
     const server = await startSqlServer();
     t.after(() => server.close());
     const connection = await server.connect({ multipleStatements: true });

@@ -41,7 +41,7 @@ function masked(answer: CdcAnswer, expected: CdcAnswer): CdcAnswer {
 }
 
 for (const [reader, statements] of Object.entries(CDC_STATEMENTS)) {
-  test(`what ${reader} asks is answered as MySQL does`, async () => {
+  test(`the statements that ${reader} sends return the same results as in MySQL`, async () => {
     const connection = await server.connect();
     for (const [sql, expected] of statements) {
       assert.deepEqual(masked(await answerOf(connection, sql), expected), expected, sql);
@@ -50,7 +50,7 @@ for (const [reader, statements] of Object.entries(CDC_STATEMENTS)) {
   });
 }
 
-test("MariaDB's mysqlbinlog meets a version that it reads", async () => {
+test("VERSION() reports 5.7 only to MariaDB's mysqlbinlog", async () => {
   const connectAttributes = { program_name: 'mysqlbinlog', _client_name: 'libmariadb' };
   const [versions, others] = [await server.connect({ connectAttributes }), admin];
   assert.match(JSON.stringify(await rowsOf(versions, 'SELECT VERSION()')), /"5\.7\./);
@@ -66,7 +66,7 @@ async function refusal(sql: string): Promise<string> {
   return `${error?.errno} ${error?.message}`;
 }
 
-test('files are ended, purged and begun anew', async () => {
+test('FLUSH LOGS rotates, PURGE BINARY LOGS deletes and RESET MASTER restarts the binlog files', async () => {
   await admin.query('RESET MASTER TO 7');
   assert.deepEqual(await rowsOf(admin, 'SHOW MASTER STATUS'), [
     { File: 'binlog.000007', Position: 157, Binlog_Do_DB: '', Binlog_Ignore_DB: '', Executed_Gtid_Set: '' },
@@ -86,7 +86,7 @@ test('files are ended, purged and begun anew', async () => {
   assert.match(await refusal('RESET MASTER TO 0'), /^3567 /);
 });
 
-test('sets of GTIDs hold everything committed before the statement', async () => {
+test('gtid_executed includes every transaction committed before the statement', async () => {
   const [[before]] = (await admin.query('SELECT @@gtid_executed AS gtids')) as unknown as [[{ gtids: string }]];
   for (let id = 10; id < 20; id++) {
     await admin.query(`INSERT INTO shop.item VALUES (${id}, 'x')`);
@@ -107,7 +107,7 @@ function countOf(gtids: string): number {
   return last - first + 1;
 }
 
-test('the GTIDs of a dump are taken for the past, and their transactions are passed over', async () => {
+test('GTIDs added to gtid_purged count as executed, and their transactions are skipped', async () => {
   await admin.query('RESET MASTER');
   const source = 'cccccccc-0000-11ef-8000-000000000001';
   await admin.query(`SET @@GLOBAL.GTID_PURGED=/*!80000 '+'*/ '${source}:1-5'`);
@@ -129,7 +129,7 @@ test('the GTIDs of a dump are taken for the past, and their transactions are pas
   assert.deepEqual(await rowsOf(admin, 'SELECT @@gtid_purged AS purged'), [{ purged: '' }]);
 });
 
-test('a snapshot knows its place in the log without a lock', async () => {
+test('Binlog_snapshot_position gives the position of a consistent snapshot without a lock', async () => {
   const reader = await server.connect();
   const place = async (): Promise<string> =>
     JSON.stringify(await rowsOf(reader, "SHOW STATUS LIKE 'Binlog_snapshot_position'"));
@@ -145,7 +145,7 @@ test('a snapshot knows its place in the log without a lock', async () => {
   await reader.end();
 });
 
-test('backup tools find the place of their copy', async () => {
+test('performance_schema.log_status has the same position as SHOW MASTER STATUS', async () => {
   const [status] = await rowsOf(admin, 'SHOW MASTER STATUS');
   const [log] = await rowsOf(admin, 'SELECT LOCAL AS place FROM performance_schema.log_status');
   assert.deepEqual(log?.['place'], {
@@ -155,7 +155,7 @@ test('backup tools find the place of their copy', async () => {
   });
 });
 
-test('settings of the log are those of all who write it', async () => {
+test('server_id and max_binlog_size can be set globally, and new events have the new server id', async () => {
   await admin.query('SET GLOBAL server_id = 42, GLOBAL max_binlog_size = 8192');
   await admin.query('FLUSH BINARY LOGS');
   await admin.query("UPDATE shop.item SET name = 'coffee' WHERE id = 1");
@@ -168,7 +168,7 @@ test('settings of the log are those of all who write it', async () => {
   await admin.query('SET GLOBAL server_id = 1, GLOBAL max_binlog_size = DEFAULT');
 });
 
-test('what the log never does cannot be switched on, so that readers are told the truth', async () => {
+test('unsupported GTID modes and binlog formats are ignored with a warning', async () => {
   for (const setting of [
     'gtid_mode = OFF_PERMISSIVE',
     "binlog_format = 'STATEMENT'",
@@ -182,7 +182,7 @@ test('what the log never does cannot be switched on, so that readers are told th
   ]);
 });
 
-test('a server that is no replica says so', async () => {
+test('without a replication channel, SHOW REPLICA STATUS is empty and START REPLICA fails', async () => {
   assert.deepEqual(await rowsOf(admin, 'SHOW REPLICA STATUS'), []);
   assert.equal(await refusal("SHOW REPLICA STATUS FOR CHANNEL 'x'"), "3074 Replica channel 'x' does not exist.");
   await admin.query('STOP REPLICA');
@@ -266,7 +266,7 @@ test('a commit reaches a waiting reader, which is in the process list and can be
   assert.deepEqual(await readers(), []);
 });
 
-test('how far readers are is told, and one that does not read can be taken over', async () => {
+test('the lag of binlog readers is shown, and a reconnecting replica replaces its stalled dump', async () => {
   const stalled = await logIn('reader');
   await query(stalled, "SET @replica_uuid = 'b7f1c1d2-0000-11ef-8000-000000000002'");
   stalled.pause();
@@ -290,7 +290,7 @@ test('how far readers are is told, and one that does not read can be taken over'
   stalled.destroy();
 });
 
-test('slots are made, listed and dropped, and know how far their readers are', async () => {
+test('replication slots can be created, listed and dropped, and show the lag of their readers', async () => {
   const slots = (): Promise<Record<string, unknown>[]> =>
     rowsOf(
       admin,
@@ -319,7 +319,7 @@ test('slots are made, listed and dropped, and know how far their readers are', a
   assert.deepEqual(await slots(), []);
 });
 
-test('a reader may begin at a time', async () => {
+test('a binlog dump can start at a given time, and refuses invalid or future times', async () => {
   await admin.query("INSERT INTO shop.item VALUES (60, 'early')");
   const [time] = await rowsOf(admin, 'SELECT CAST(NOW(6) AS CHAR) AS now');
   const [end] = await rowsOf(admin, 'SHOW MASTER STATUS');
@@ -337,7 +337,7 @@ test('a reader may begin at a time', async () => {
   }
 });
 
-test('who may not read is refused and may go on with something else', async () => {
+test('a binlog dump without the privilege is refused, and the connection stays usable', async () => {
   const client = await logIn('nobody');
   client.send(dump(9));
   assert.equal(await client.errorNumber(), 1227);
@@ -347,7 +347,7 @@ test('who may not read is refused and may go on with something else', async () =
   client.destroy();
 });
 
-test('a replica that comes again takes the place of its old connection', async () => {
+test('a replica that reconnects replaces its old connection', async () => {
   await admin.query('RESET MASTER');
   await admin.query("INSERT INTO shop.item VALUES (70, 'x')");
   const [first, second] = [await logIn('reader'), await logIn('reader')];
@@ -369,14 +369,14 @@ test('a replica that comes again takes the place of its old connection', async (
   second.destroy();
 });
 
-test('a file that is none ends the dump with what replicas know', async () => {
+test("a dump of an unknown binlog file ends with MySQL's error message", async () => {
   const client = await logIn('reader');
   client.send(dump(9, 'nowhere.000001'));
   assert.equal(await endOf(client), '#HY000Could not find first log file name in binary log index file');
   assert.equal(await client.receive(), undefined);
 });
 
-test('without a log statements answer as on a MySQL that writes none', async () => {
+test('with the binlog off, binlog statements behave as in MySQL without log_bin', async () => {
   const bare = await startSqlServer();
   const connection = await bare.connect();
   assert.deepEqual(await rowsOf(connection, 'SELECT @@log_bin AS log'), [{ log: 0 }]);

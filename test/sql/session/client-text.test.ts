@@ -43,7 +43,7 @@ async function answer(connection: Connection, sql: string): Promise<readonly unk
 
 const INVALID = (charset: string, bytes: string): string => `1300 Invalid ${charset} character string: '${bytes}'`;
 
-test('bytes that are no UTF-8 are kept, with a warning', async () => {
+test('invalid UTF-8 bytes in a literal are kept, with a warning', async () => {
   const client = await clientOf('utf8mb4');
   const ask = (sql: string): Promise<readonly unknown[]> => answer(client, sql);
   assert.deepEqual(await ask("SELECT HEX('a\xffb\xfec')"), ['61FF62FE63', INVALID('utf8mb4', 'FF62FE')]);
@@ -66,7 +66,7 @@ test('bytes that are no UTF-8 are kept, with a warning', async () => {
   assert.deepEqual(await ask('SELECT HEX(@kept)'), ['FF']);
 });
 
-test('behind an introducer the bytes count as sent, elsewhere they are text of the client', async () => {
+test('a literal with an introducer keeps its bytes, and other literals use the client character set', async () => {
   const latin1 = await clientOf('latin1');
   assert.deepEqual(await answer(latin1, "SELECT HEX(_binary'\xff\xe9'), HEX('\xe9'), HEX(_utf8mb4 '\xc3\xa9')"), [
     'FFE9',
@@ -84,7 +84,7 @@ test('behind an introducer the bytes count as sent, elsewhere they are text of t
   assert.deepEqual((await answer(binary, 'SELECT HEX(l) FROM names')).map(String), ['C3A9']);
 });
 
-test('backslashes inside of characters escape nothing', async () => {
+test('a backslash byte inside a GBK, SJIS or Big5 character is not an escape', async () => {
   for (const [charset, wide] of [
     ['gbk', '\xd5\x5c'],
     ['sjis', '\x95\x5c'],
@@ -100,12 +100,12 @@ test('backslashes inside of characters escape nothing', async () => {
   }
 });
 
-test('characters that the connection lacks are no question marks in a BLOB', async () => {
+test('a 4-byte character on a utf8mb3 connection keeps its bytes, with a warning', async () => {
   const client = await clientOf('utf8mb3');
   assert.deepEqual(await answer(client, "SELECT HEX('\xf0\x9f\x98\x80')"), ['F09F9880', INVALID('utf8mb3', 'F09F98')]);
 });
 
-test('what stands in comments and names introduces nothing', () => {
+test('an introducer inside a comment or an identifier has no effect', () => {
   const latin1 = findCharset('latin1');
   assert.ok(latin1 !== undefined);
   const convert = (sql: string): string =>

@@ -46,11 +46,11 @@ async function balancesAfter(id: number) {
   return (await rowsOf(admin, 'SELECT balance FROM account ORDER BY id')).map((row) => row['balance']);
 }
 
-test('a procedure runs to its end, and its results are discarded', async () => {
+test('after the client disconnects, a procedure runs to its end and its results are discarded', async () => {
   assert.deepEqual(await balancesAfter(await leaveDuring('CALL transfer()')), [2, 8]);
 });
 
-test('an autocommit write is committed', async () => {
+test('after the client disconnects, its running autocommit write is committed', async () => {
   assert.deepEqual(await balancesAfter(await leaveDuring('UPDATE account SET balance = 0')), [0, 0]);
 });
 
@@ -61,7 +61,7 @@ test('KILL stops a write whose client has left', async () => {
   assert.deepEqual(await balancesAfter(id), [5, 5]);
 });
 
-test('a query and an open transaction end without waiting for the lock', async () => {
+test('after the client disconnects, its query and open transaction end without waiting for the lock', async () => {
   await untilGone(await leaveDuring('SELECT * FROM account FOR UPDATE'));
   const id = await leaveDuring('BEGIN', 'UPDATE account SET balance = 0');
   await untilGone(id);

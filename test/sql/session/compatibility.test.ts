@@ -41,7 +41,7 @@ function sourceCode(): string {
   return files.map((file) => (file.endsWith('.ts') && !LISTS.test(file) ? readFileSync(file, 'utf8') : '')).join('\n');
 }
 
-test('each variable that can be set is used, reported, or a harmless tuning knob', () => {
+test('each settable variable takes effect, warns that it does not, or is a harmless tuning option', () => {
   const named = new Set(sourceCode().match(/(?<=')\w+(?=')|(?<=^ +)\w+_\w+(?=: )/gm));
   // The code puts these names together from parts.
   const isUsed = (name: string): boolean =>
@@ -53,7 +53,7 @@ test('each variable that can be set is used, reported, or a harmless tuning knob
   assert.deepEqual(forgotten, []);
 });
 
-test('the manual lists the reported variables and the harmless ones', () => {
+test('the manual lists the variables without effect, both those that warn and the harmless ones', () => {
   const [reported = '', harmless = ''] = readFileSync(join(ROOT, 'docs', 'compatibility.md'), 'utf8').split(
     '## Harmless tuning knobs',
   );
@@ -90,7 +90,7 @@ const REPORTED: readonly (readonly [string, number])[] = [
   ["GRANT SELECT ON d.* TO u IDENTIFIED BY 'a'", 1064],
 ];
 
-test('what has no effect is refused under shoal_strict_compatibility, and raises one warning without it', async () => {
+test('an option without effect is refused under shoal_strict_compatibility, and otherwise raises one warning', async () => {
   for (const [statement, errno] of REPORTED) {
     await sql.query('SET shoal_strict_compatibility = ON');
     await assert.rejects(sql.query(statement), { errno }, statement);
@@ -108,7 +108,7 @@ test('a refused SET assigns nothing', async () => {
   await sql.query('SET shoal_strict_compatibility = OFF');
 });
 
-test('values that describe Shoal, and harmless knobs, raise no warning', async () => {
+test('values that match the actual behaviour, and harmless tuning options, raise no warning', async () => {
   for (const statement of [
     'SET GLOBAL binlog_encryption = OFF, max_connect_errors = 100000, innodb_flush_log_at_trx_commit = 2',
     "SET sql_auto_is_null = 0, unique_checks = 0, sql_big_selects = 1, transaction_isolation = 'READ-COMMITTED'",
@@ -143,7 +143,7 @@ test('the default of a TIMESTAMP is a point in time', async () => {
     assert.match((await rowsOf(shown)).join(), /2020-01-01 03:00:00/);
 });
 
-test('existing rows are numbered in the order of the key, as in InnoDB', async () => {
+test('a new AUTO_INCREMENT column numbers existing rows in clustered index order, as in InnoDB', async () => {
   await sql.query('CREATE TABLE numbered (name CHAR(1) NOT NULL UNIQUE)');
   await sql.query("INSERT INTO numbered VALUES ('c'), ('a'), ('b')");
   await sql.query('ALTER TABLE numbered ADD id INT AUTO_INCREMENT PRIMARY KEY, AUTO_INCREMENT = 7');

@@ -82,7 +82,7 @@ const CASES: readonly Case[] = [
   },
 ];
 
-test('keys of columns that are compared as another type', async (t) => {
+test('an index on a column that is compared with another type returns the same rows as a full scan', async (t) => {
   const server = await startSqlServer();
   t.after(() => server.close());
   const connection = await server.connect({ multipleStatements: true, charset: 'UTF8MB4_0900_AI_CI' });

@@ -39,7 +39,7 @@ async function counted(query: string, parameters: (number | null)[] = []): Promi
   return [rows.toString(), logged?.['n']];
 }
 
-test('a new table is never read for it, whatever happens to its rows', async () => {
+test('COUNT(*) of a new table reads no rows, and stays correct after every kind of write', async () => {
   await makeTable('t');
   assert.deepEqual(await counted('COUNT(*), COUNT(1), COUNT(id) + 1 FROM t'), ['3,3,4', 0]);
   await root.query(
@@ -52,7 +52,7 @@ test('a new table is never read for it, whatever happens to its rows', async () 
   assert.deepEqual(await counted('COUNT(*) FROM t'), ['1', 0]);
 });
 
-test('any other is read once', async () => {
+test('COUNT(*) of a rebuilt table scans it only the first time', async () => {
   await makeTable('u');
   await root.query('ALTER TABLE u MODIFY k VARCHAR(5)');
   assert.deepEqual(await counted('COUNT(*) FROM u'), ['3', 3]);
@@ -60,7 +60,7 @@ test('any other is read once', async () => {
   assert.deepEqual(await counted('COUNT(*) FROM u'), ['2', 0]);
 });
 
-test('what may be NULL or come twice, conditions, locks and named indexes read rows', async () => {
+test('COUNT scans rows with a nullable argument, DISTINCT, WHERE, FOR UPDATE or an index hint', async () => {
   await makeTable('v');
   assert.deepEqual(await counted('COUNT(*), COUNT(k) FROM v'), ['3,2', 3]);
   assert.deepEqual(await counted('COUNT(DISTINCT 1) FROM v'), ['1', 3]);
@@ -70,7 +70,7 @@ test('what may be NULL or come twice, conditions, locks and named indexes read r
   assert.deepEqual(await counted('COUNT(*) FROM v FORCE INDEX (k)'), ['3', 3]);
 });
 
-test('a transaction counts its snapshot and its own rows', async () => {
+test('COUNT(*) in a transaction reflects its snapshot and its own writes', async () => {
   await makeTable('w');
   await client.query('START TRANSACTION WITH CONSISTENT SNAPSHOT');
   await root.query('INSERT INTO w VALUES (4, 4), (5, 5)');

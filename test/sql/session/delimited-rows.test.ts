@@ -109,7 +109,7 @@ function shownRow({ fields, isTooLong }: FileRow): readonly (string | null)[] {
 }
 
 for (const { name, format, fieldCount = 2, ignored = 0, text, rows } of CASES) {
-  test(`${name}, however the file comes in pieces`, () => {
+  test(`rows are parsed the same for every chunk size: ${name}`, () => {
     for (const size of [1, 2, 3, 7, text.length]) {
       const reader = new DelimitedReader(format, fieldCount, ignored);
       const found: (readonly (string | null)[])[] = [];
@@ -127,7 +127,7 @@ for (const { name, format, fieldCount = 2, ignored = 0, text, rows } of CASES) {
   });
 }
 
-test('fields as wide as their columns', () => {
+test('without a field terminator, fields are read with the fixed widths of their columns', () => {
   const reader = new FixedReader({ ...TABS, fieldTerminator: '' }, [4, 3], 1);
   reader.push('head\n1   abc\n22\n-128xyz and more\n3');
   reader.end();

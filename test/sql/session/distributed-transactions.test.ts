@@ -7,7 +7,7 @@ import { openSql } from '../../../sql/index.ts';
 import { openMemoryStore } from '../support/memory-store.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 
-test('a prepared branch outlives its session, and any other may end it', async () => {
+test('a prepared XA transaction outlives its session, and another session can commit or roll it back', async () => {
   const { storage, close } = await openMemoryStore();
   const layer = await openSql({ env: realEnv, storage, version: '0.1.0', systemTimeZone: 'UTC', variables: {} });
   const [one, other] = [SqlHarness.over(layer, 1), SqlHarness.over(layer, 2)];

@@ -44,7 +44,7 @@ async function send(connection: Connection, text: string): Promise<void> {
   else await connection.execute(sql, new Array<number>(markers).fill(1));
 }
 
-test('every statement of every sender', async (t) => {
+test('the recorded statements of drivers and tools run without unexpected errors', async (t) => {
   const path = externalData('conformance/statements/driver-statements.json');
   const senders = JSON.parse(readFileSync(path, 'utf8')) as Record<string, string[]>;
   const server = await startLoggedServer();

@@ -25,7 +25,7 @@ after(async () => {
   await server.close();
 });
 
-test('the plan of a running query, bound to its database', async () => {
+test("EXPLAIN FOR CONNECTION shows the plan of a running query, in that connection's database", async () => {
   const running = other.query('SELECT SLEEP(100) FROM item WHERE price > 5');
   running.catch(() => undefined);
   const statement = `EXPLAIN FORMAT=TREE FOR CONNECTION ${other.threadId}`;
@@ -40,7 +40,7 @@ test('the plan of a running query, bound to its database', async () => {
   assert.deepEqual((await own.query<RowDataPacket[]>('SELECT DATABASE() AS d'))[0], [{ d: null }]);
 });
 
-test('nobody there, and nothing to explain', async () => {
+test('EXPLAIN FOR CONNECTION fails with 1094 for an unknown connection, and with 3012 for its own', async () => {
   await assert.rejects(own.query('EXPLAIN FOR CONNECTION 999999'), { errno: 1094 });
   await assert.rejects(own.query(`EXPLAIN FOR CONNECTION ${own.threadId}`), { errno: 3012 });
 });

@@ -40,7 +40,7 @@ function loop() {
 
 const alive = (): boolean => false;
 
-test('a statement passes by those of a group that has had more', async () => {
+test('a statement runs before the queued statements of a resource group that has used more CPU', async () => {
   const { scheduler, clock, turn, work, now } = loop();
   const [storm, calm] = [new Share('storm', 8, clock), new Share('calm', 8, clock)];
   for (let i = 0; i < 200; i++) void scheduler.startInGroup(storm, alive, () => work(0.5));
@@ -57,7 +57,7 @@ test('a statement passes by those of a group that has had more', async () => {
   assert.ok(Math.abs(storm.cpuMs - 100) < 0.001);
 });
 
-test('groups that all want more get time by their weights', async () => {
+test('busy resource groups get CPU time in proportion to their weights', async () => {
   const { scheduler, clock, turn, work } = loop();
   const shares = [new Share('high', 16, clock), new Share('medium', 8, clock), new Share('low', 1, clock)];
   let isOver = false;
@@ -78,7 +78,7 @@ test('groups that all want more get time by their weights', async () => {
   assert.ok(Math.abs(high - 16 / 25) < 0.02 && Math.abs(medium - 8 / 25) < 0.02 && Math.abs(low - 1 / 25) < 0.02);
 });
 
-test('a limited group gets its units a second', async () => {
+test('a rate-limited resource group gets its request units per second', async () => {
   const { scheduler, clock, turn, work, now } = loop();
   const share = new Share('limited', 8, clock);
   share.bucket.setRate(100, now());
@@ -114,7 +114,7 @@ test('a throttled group delays no other group, and its killed statements end', a
   assert.equal(await throttled, 50);
 });
 
-test('work of no group alternates with that of groups', async () => {
+test('work outside resource groups alternates with work inside them', async () => {
   const { scheduler, clock, turn } = loop();
   const share = new Share('group', 8, clock);
   let order = '';
@@ -126,7 +126,7 @@ test('work of no group alternates with that of groups', async () => {
   assert.equal(order, 'u.g.u.g.u.g.');
 });
 
-test('the parts of gateways follow their demand and add up to the whole', () => {
+test("a resource group's quota is divided among gateways by their demand", () => {
   const demands = [900, 100, 0].map((units) => ({ atSeconds: 50, units: { g: units } }));
   const parts = demands.map((own) => partOf('g', own, demands));
   assert.ok(Math.abs(parts.reduce((sum, part) => sum + part) - 1) < 1e-9);

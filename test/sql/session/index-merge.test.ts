@@ -19,7 +19,7 @@ const CONDITIONS = [
 ] as const;
 
 for (const definition of TABLES) {
-  test(definition, async (t) => {
+  test(`an index merge finds the same rows as a full scan: ${definition}`, async (t) => {
     const server = await startSqlServer();
     t.after(() => server.close());
     const connection = await server.connect({ multipleStatements: true });

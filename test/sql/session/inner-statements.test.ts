@@ -60,7 +60,7 @@ async function opened(harness: SqlHarness): Promise<SqlHarness> {
   return harness;
 }
 
-test('see what ran before them, and become durable with the outer statement', async () => {
+test('nested statements see earlier writes, and commit or roll back with the outer statement', async () => {
   const harness = await opened(await SqlHarness.open());
   const counts: unknown[] = [];
   withBody(harness, async (run) => {
@@ -80,7 +80,7 @@ test('see what ran before them, and become durable with the outer statement', as
   await harness.close();
 });
 
-test('one that fails undoes its own changes only', async () => {
+test('a failed nested statement rolls back only its own changes', async () => {
   const harness = await opened(await SqlHarness.open());
   withBody(harness, async (run) => {
     await run('INSERT INTO log VALUES (1, 1)');
@@ -94,7 +94,7 @@ test('one that fails undoes its own changes only', async () => {
   await harness.close();
 });
 
-test('have diagnostics of their own', async () => {
+test('nested statements have their own diagnostics area', async () => {
   const harness = await opened(await SqlHarness.open());
   const said: unknown[] = [];
   withBody(harness, async (run, inner) => {
@@ -110,7 +110,7 @@ test('have diagnostics of their own', async () => {
   await harness.close();
 });
 
-test('read at the time of the outer query', async () => {
+test('nested statements read the snapshot of the outer query', async () => {
   const server = await startStoreServer();
   const harness = await opened(SqlHarness.over(server.sql));
   const other = SqlHarness.over(server.sql, 2);
@@ -127,7 +127,7 @@ test('read at the time of the outer query', async () => {
   await server.close();
 });
 
-test('wait on their own, and commit nothing', async () => {
+test('a nested statement can wait without being run again, and cannot commit', async () => {
   const harness = await opened(await SqlHarness.open());
   withBody(harness, async (run) => {
     await run('SET @n = IFNULL(@n, 0) + 1');
@@ -140,7 +140,7 @@ test('wait on their own, and commit nothing', async () => {
   await harness.close();
 });
 
-test('run inside each other to a limit', async () => {
+test('statements nested beyond the depth limit fail with error 1436', async () => {
   const harness = await opened(await SqlHarness.open());
   let depth = 0;
   withBody(harness, async (run) => {

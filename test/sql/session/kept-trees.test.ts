@@ -19,7 +19,7 @@ function open(cache: PreparedTextCache, sql: string): PreparedText {
   return text;
 }
 
-test('unused texts are evicted first, and are parsed again', () => {
+test('the ASTs of unused prepared statements are evicted first, and are parsed again on demand', () => {
   const cache = new PreparedTextCache(3 * find(new PreparedTextCache(0), 'SELECT 0').sizeBytes);
   const [used, unused] = [open(cache, 'SELECT 1'), open(cache, 'SELECT 2')];
   const [usedTree, unusedTree] = [used.statement, unused.statement];
@@ -31,7 +31,7 @@ test('unused texts are evicted first, and are parsed again', () => {
   assert.deepEqual(unused.statement, unusedTree);
 });
 
-test('the number of closed texts is bounded', () => {
+test('the cache keeps a bounded number of closed prepared statements', () => {
   const cache = new PreparedTextCache(Infinity);
   const stillOpen = open(cache, 'SELECT -1');
   const closed = Array.from({ length: MAX_CLOSED_TEXTS + 1 }, (_, i) => open(cache, `SELECT ${i}`));
@@ -47,7 +47,7 @@ test('a statement that may contain a password is not shared', () => {
   assert.notEqual(open(cache, sql), find(cache, sql));
 });
 
-test('parser_max_mem_size refuses what would take more, also to prepare', async () => {
+test('a statement that exceeds parser_max_mem_size is refused, also when it is prepared', async () => {
   const sql = await SqlHarness.open();
   const long = `SELECT 7 IN (${Array.from({ length: 60_000 }, (_, i) => i)})`;
   assert.deepEqual((await sql.query(long)).rows, [['1']]);

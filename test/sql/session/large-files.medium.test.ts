@@ -40,7 +40,7 @@ async function row(sql: string, from = connection): Promise<unknown> {
   return (rows as unknown[])[0];
 }
 
-test('rows, ids, duplicates within the file, and the table afterwards', async () => {
+test('a bulk load generates ids, skips duplicates within the file, and leaves the table writable', async () => {
   await connection.query(
     'CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, u INT UNIQUE, k INT, t VARCHAR(450), KEY (k)); ' +
       'INSERT INTO t (u) VALUES (1), (2), (3); DELETE FROM t',
@@ -64,7 +64,7 @@ test('rows, ids, duplicates within the file, and the table afterwards', async ()
   assert.equal(second, `Records: ${ROWS}  Deleted: ${ROWS - 2}  Skipped: 0  Warnings: 0`);
 });
 
-test('rows in any order, some of them twice, and indexes that are made behind them', async () => {
+test('a bulk load of unsorted rows with duplicates builds correct secondary indexes', async () => {
   await connection.query(
     'CREATE TABLE o (id INT PRIMARY KEY, k INT, t VARCHAR(450), KEY (k DESC, id), KEY prefix (t(3)), KEY (k, t))',
   );
@@ -91,7 +91,7 @@ test('rows in any order, some of them twice, and indexes that are made behind th
   ]);
 });
 
-test('others see the table empty until all of it is there, and a failed load leaves it so', async () => {
+test('other sessions see an empty table until a bulk load ends, and a failed load leaves it empty', async () => {
   await connection.query('CREATE TABLE s (id INT PRIMARY KEY, t VARCHAR(450))');
   const other = await server.connect({ database: 'db', rowsAsArray: true });
   const seen: unknown[] = [];
@@ -109,7 +109,7 @@ test('others see the table empty until all of it is there, and a failed load lea
   assert.deepEqual(await row('SELECT COUNT(*) FROM s', other), [ROWS]);
 });
 
-test('KILL ends a load, and a client that goes away does', async () => {
+test('KILL or a client disconnect rolls back a bulk load and releases the table', async () => {
   await connection.query('CREATE TABLE k (id INT PRIMARY KEY, t VARCHAR(450))');
   for (const end of ['kill', 'leave'] as const) {
     const client = await server.connect({ database: 'db' });
@@ -135,7 +135,7 @@ test('KILL ends a load, and a client that goes away does', async () => {
   }
 });
 
-test('a large file is refused where a small one is', async () => {
+test('a bulk load checks column privileges and READ ONLY like a small load', async () => {
   await connection.query(
     'CREATE TABLE r (id INT PRIMARY KEY, t VARCHAR(450)); CREATE USER app@localhost; GRANT INSERT (id) ON r TO app@localhost',
   );

@@ -35,7 +35,7 @@ async function rows(sql: string): Promise<unknown> {
 const counts = (records: number, deleted: number, skipped: number, warnings: number): string =>
   `Records: ${records}  Deleted: ${deleted}  Skipped: ${skipped}  Warnings: ${warnings}`;
 
-test('what does not fit is warned of, row by row', async () => {
+test('LOAD DATA LOCAL warns of each invalid or truncated value with its row number', async () => {
   await connection.query(
     'CREATE TABLE n (a INT NOT NULL, b VARCHAR(5) NOT NULL, c DATETIME, d DECIMAL(5,2) DEFAULT 3)',
   );
@@ -60,7 +60,7 @@ test('what does not fit is warned of, row by row', async () => {
   ]);
 });
 
-test('taken keys are left out, or replaced', async () => {
+test('LOAD DATA LOCAL skips duplicate keys, or replaces their rows with REPLACE', async () => {
   await connection.query('CREATE TABLE k (id INT PRIMARY KEY, v VARCHAR(9) UNIQUE)');
   assert.deepEqual(await load('INTO TABLE k', '1\ta\n1\tb\n2\ta\n3\tc\n'), [
     counts(4, 0, 2, 2),
@@ -76,7 +76,7 @@ test('taken keys are left out, or replaced', async () => {
   assert.deepEqual(await rows('SELECT COUNT(*) FROM k'), [[2]]);
 });
 
-test('variables, SET, and a file of many batches', async () => {
+test('LOAD DATA applies user variables and SET to a file of many batches', async () => {
   await connection.query('CREATE TABLE s (a INT, b VARCHAR(20), c INT DEFAULT 7)');
   const many = Array.from({ length: 3000 }, (_, i) => `${i},"x,""${i}"\r\n`).join('');
   assert.deepEqual(
@@ -91,7 +91,7 @@ test('variables, SET, and a file of many batches', async () => {
   ]);
 });
 
-test('the file has a character set of its own', async () => {
+test('LOAD DATA decodes the file according to its CHARACTER SET clause', async () => {
   await connection.query('CREATE TABLE c (t VARCHAR(9), b VARBINARY(9))');
   await load('INTO TABLE c CHARACTER SET latin1', 'caf\xe9\tcaf\xe9\n');
   await load('INTO TABLE c CHARACTER SET gbk', '\xd5\x5c\t\xd5\x5c\n');
@@ -108,7 +108,7 @@ test('the file has a character set of its own', async () => {
   assert.deepEqual(await rows('SELECT COUNT(*) FROM c'), [[3]]);
 });
 
-test('a load that fails inside a transaction leaves what was there before it', async () => {
+test('a failed LOAD DATA keeps the earlier writes of its transaction', async () => {
   await connection.query('CREATE TABLE x (a INT PRIMARY KEY); BEGIN; INSERT INTO x VALUES (1)');
   const good = Array.from({ length: 2000 }, (_, i) => `${i + 10}\n`).join('');
   await assert.rejects(load('REPLACE INTO TABLE x', `${good}bad\n`), { errno: 1366 });
@@ -116,7 +116,7 @@ test('a load that fails inside a transaction leaves what was there before it', a
   assert.deepEqual(await rows('SELECT * FROM x'), [[1]]);
 });
 
-test('separators that cannot be', async () => {
+test('LOAD DATA refuses invalid separators and unknown columns', async () => {
   await connection.query('CREATE TABLE f (a INT, b TEXT)');
   await assert.rejects(load("INTO TABLE f FIELDS ENCLOSED BY 'ab'", ''), { errno: 1083 });
   await assert.rejects(load("INTO TABLE f FIELDS TERMINATED BY ''", ''), { errno: 1084 });
@@ -124,7 +124,7 @@ test('separators that cannot be', async () => {
   await assert.rejects(load('INTO TABLE f (nope)', ''), { errno: 1054 });
 });
 
-test('a list of variables alone leaves every column to SET and its default', async () => {
+test('LOAD DATA with only variables in its column list fills columns from SET and defaults', async () => {
   await connection.query('CREATE TABLE variables (a INT, b VARCHAR(5), c INT DEFAULT 7)');
   assert.deepEqual(await load('INTO TABLE variables (@x, @y) SET a = @x + 10, b = UPPER(@y)', '1\tx\n2\ty\n'), [
     counts(2, 0, 0, 0),
@@ -135,7 +135,7 @@ test('a list of variables alone leaves every column to SET and its default', asy
   ]);
 });
 
-test('subqueries and stored functions of SET are asked for every row', async () => {
+test('subqueries and stored functions in the SET clause of LOAD DATA run for every row', async () => {
   await connection.query('CREATE TABLE cities (id INT PRIMARY KEY, name VARCHAR(9))');
   await connection.query("INSERT INTO cities VALUES (1, 'Oslo'), (2, 'Lima')");
   await connection.query('CREATE TABLE people (id INT, city INT, twice INT, turn INT)');

@@ -5,7 +5,7 @@ import { it } from 'node:test';
 import { MemoryDisk } from '../../../base/index.ts';
 import { LogFile } from '../../../sql/session/monitoring/logs/log-file.ts';
 
-it('a line that was cut off costs no other', async () => {
+it('a truncated log line does not corrupt the next appended line', async () => {
   const disk = new MemoryDisk();
   await disk.replaceFile('log/a', Buffer.from('{"n":1}\n{"n":2'));
   const file = new LogFile(disk, { path: () => 'log/a', maxBytes: () => 1000, formerFiles: () => 1 });

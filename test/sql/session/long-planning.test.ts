@@ -56,7 +56,7 @@ test('a query reads what was committed while it was planned', async () => {
   assert.deepEqual(rows, [{ id: 1 }]);
 });
 
-test('a query is planned again for a schema that has changed in a rest', async () => {
+test('a query is planned again if the schema changes while the planner yields', async () => {
   await client.query('CREATE TABLE b (id INT PRIMARY KEY)');
   await client.query('INSERT INTO b VALUES (1)');
   const query = `SELECT * ${LONG} FROM b WHERE id < ?`;
@@ -67,7 +67,7 @@ test('a query is planned again for a schema that has changed in a rest', async (
   assert.deepEqual(none, []);
 });
 
-test('writes keep an index that was added in a rest', async () => {
+test('a write maintains an index that was added while the planner yielded', async () => {
   await client.query('CREATE TABLE c (id INT PRIMARY KEY, v INT)');
   for (const [i, write] of [
     `INSERT INTO c ${LONG} VALUES (1 + 0, 1), (2, 2)`,

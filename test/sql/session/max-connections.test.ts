@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { startSqlServer } from './sql-server.ts';
 
-test('SET GLOBAL max_connections counts at once, and leaves room for one administrator', async () => {
+test('SET GLOBAL max_connections applies at once, and allows one extra connection for an administrator', async () => {
   const server = await startSqlServer();
   try {
     const root = await server.connect();

@@ -29,7 +29,7 @@ const greedy: readonly (readonly [string, string, number])[] = [
 ];
 
 for (const [name, sql, count] of greedy) {
-  test(`a ${name} that needs more memory than one statement may have goes on on disk`, async () => {
+  test(`a ${name} that exceeds the statement memory limit spills to disk`, async () => {
     const connection = await server.connect();
     const made = account().files?.madeCount ?? 0;
     assert.deepEqual(await rowsOf(connection, sql), [{ c: count }]);
@@ -39,7 +39,7 @@ for (const [name, sql, count] of greedy) {
   });
 }
 
-test('one value that needs more memory than one statement may have fails alone', async () => {
+test('a value that exceeds the statement memory limit fails only its statement, with error 1037', async () => {
   const connection = await server.connect();
   const other = await server.connect();
   const sql = `${ROWS.replace('COUNT(*)', 'LENGTH(JSON_ARRAYAGG(r))')}${WIDE}) p`;
@@ -48,7 +48,7 @@ test('one value that needs more memory than one statement may have fails alone',
   assert.equal(account().usedBytes, 0);
 });
 
-test('long user variables take memory as long as their session lives', async () => {
+test('large user variables count against the memory limit until their session ends', async () => {
   const connection = await server.connect();
   await assert.rejects(
     async () => {

@@ -22,7 +22,7 @@ for (const partitions of [
   '',
   'PARTITION BY RANGE (id) (PARTITION p VALUES LESS THAN (50), PARTITION q VALUES LESS THAN MAXVALUE)',
 ]) {
-  test(`optional filters ${partitions}`, async (t) => {
+  test(`filters that parameters switch on and off return the correct rows ${partitions}`, async (t) => {
     const server = await startSqlServer();
     t.after(() => server.close());
     const connection = await server.connect({ multipleStatements: true });
@@ -49,7 +49,7 @@ for (const partitions of [
   });
 }
 
-test('more filters than a plan keeps track of', async (t) => {
+test('a cached plan stays correct with 40 conditions that depend only on parameters', async (t) => {
   const server = await startSqlServer();
   t.after(() => server.close());
   const connection = await server.connect({ multipleStatements: true });

@@ -23,7 +23,7 @@ const affected = async (sql: string, values: readonly (string | number)[] = []):
   return (result as { readonly affectedRows?: number }).affectedRows;
 };
 
-test('rows go in and come out, by text and by prepared statement', async () => {
+test('rows are written and read through text and prepared statements', async () => {
   assert.equal(await affected('INSERT INTO t VALUES (?, ?), (?, ?)', [1, 'one', 2, 'two']), 2);
   assert.deepEqual(await rowsOf(connection, 'SELECT * FROM t ORDER BY id'), [
     { id: 1, v: 'one' },
@@ -43,7 +43,7 @@ test('rows go in and come out, by text and by prepared statement', async () => {
   }
 });
 
-test('the plan cache never answers with the literals of another text', async () => {
+test('a cached plan never uses the literals of an earlier statement', async () => {
   const hits = server.sql.context.sharedPlans.hits;
   for (const [sql, value] of [
     ['SELECT 1 AS x', 1],
@@ -69,7 +69,7 @@ test('the plan cache never answers with the literals of another text', async () 
   assert.ok(server.sql.context.sharedPlans.hits >= hits + 8);
 });
 
-test('plans end with the schema they were made for', async () => {
+test('a schema change invalidates cached plans', async () => {
   await connection.query('CREATE TABLE p (id INT PRIMARY KEY, a INT); INSERT INTO p VALUES (1, 10)');
   assert.deepEqual(await rowsOf(connection, 'SELECT * FROM p WHERE id = 1'), [{ id: 1, a: 10 }]);
   await connection.query("ALTER TABLE p ADD COLUMN b VARCHAR(5) DEFAULT 'x'");
@@ -78,7 +78,7 @@ test('plans end with the schema they were made for', async () => {
   await assert.rejects(connection.query('SELECT * FROM p WHERE id = 1'), { errno: 1146, sqlState: '42S02' });
 });
 
-test('transactions across statements and connections', async () => {
+test('another connection sees only committed writes, also with savepoints and autocommit off', async () => {
   const other = await server.connect({ database: 'db' });
   await connection.query("BEGIN; INSERT INTO t VALUES (10, 'ten')");
   assert.deepEqual(await rowsOf(other, 'SELECT v FROM t WHERE id = 10'), []);
@@ -114,7 +114,7 @@ test('two sessions that add to the same row lose no update', async () => {
   assert.deepEqual(await rowsOf(connection, 'SELECT n FROM counter'), [{ n: 100 }]);
 });
 
-test('user and system variables', async () => {
+test("SET assigns user and system variables, and refuses invalid assignments with MySQL's errors", async () => {
   await connection.query('SET @a = 5');
   await connection.query("SET @a = @a * 2, @b = 'text', @c := @a + 1, SESSION sql_mode = ANSI_QUOTES");
   assert.deepEqual(await rowsOf(connection, 'SELECT @a AS a, @b AS b, @c AS c, @@sql_mode AS m, @missing AS d'), [
@@ -156,7 +156,7 @@ test('warnings stay until the next statement and are counted', async () => {
   ]);
 });
 
-test('PREPARE, EXECUTE and DEALLOCATE in SQL', async () => {
+test('PREPARE, EXECUTE and DEALLOCATE work as SQL statements', async () => {
   await connection.query("PREPARE s FROM 'SELECT v FROM t WHERE id = ?'; SET @id = 2");
   assert.deepEqual(await rowsOf(connection, 'EXECUTE s USING @id'), [{ v: 'two' }]);
   await assert.rejects(connection.query('EXECUTE s'), { errno: 1210 });
@@ -167,13 +167,13 @@ test('PREPARE, EXECUTE and DEALLOCATE in SQL', async () => {
   });
 });
 
-test('SELECT INTO variables', async () => {
+test('SELECT INTO assigns variables, and fails with error 1172 for several rows', async () => {
   await connection.query('SELECT id, v INTO @x, @y FROM t WHERE id = 2');
   assert.deepEqual(await rowsOf(connection, 'SELECT @x AS x, @y AS y'), [{ x: 2, y: 'two' }]);
   await assert.rejects(connection.query('SELECT id INTO @x FROM t'), { errno: 1172 });
 });
 
-test('time zones', async () => {
+test('time_zone changes how TIMESTAMP is shown, but not DATETIME', async () => {
   await connection.query('CREATE TABLE z (ts TIMESTAMP, dt DATETIME)');
   await connection.query(
     "SET time_zone = '+00:00'; INSERT INTO z VALUES ('2026-07-01 12:00:00', '2026-07-01 12:00:00')",
@@ -185,7 +185,7 @@ test('time zones', async () => {
   await connection.query('SET time_zone = DEFAULT');
 });
 
-test('SLEEP takes its time and user locks keep others out', async () => {
+test('GET_LOCK excludes other sessions until the lock is released or its session ends', async () => {
   const other = await server.connect();
   assert.deepEqual(await rowsOf(connection, "SELECT GET_LOCK('l', 0) AS got"), [{ got: 1 }]);
   assert.deepEqual(await rowsOf(other, "SELECT GET_LOCK('l', 0) AS got, IS_FREE_LOCK('l') AS free"), [
@@ -198,7 +198,7 @@ test('SLEEP takes its time and user locks keep others out', async () => {
   assert.deepEqual(await rowsOf(connection, "SELECT GET_LOCK('l', 60) AS got"), [{ got: 1 }]);
 });
 
-test('a text of very many statements is run to its end', async () => {
+test('a query with very many statements runs all of them', async () => {
   const count = 10_000;
   const [results] = await connection.query(`${'SET @many = 1;'.repeat(count)} SET @many = 2`);
   assert.equal((results as unknown as unknown[]).length, count + 1);
@@ -229,7 +229,7 @@ test('KILL QUERY ends the statement, KILL the connection', async () => {
   await assert.rejects(connection.query('KILL 999999'), { errno: 1094, message: 'Unknown thread id: 999999' });
 });
 
-test('accounts: created, granted, logged in with, altered, dropped', async () => {
+test('an account can be created, granted privileges, used to log in, altered and dropped', async () => {
   await connection.query(
     "CREATE USER 'ann'@'localhost' IDENTIFIED BY 'geheim'; GRANT SELECT, INSERT ON db.* TO ann@localhost",
   );
@@ -250,7 +250,7 @@ test('accounts: created, granted, logged in with, altered, dropped', async () =>
   await assert.rejects(server.connect({ user: 'ann', password: 'anders' }), { errno: 1045 });
 });
 
-test('information_schema tells what there is', async () => {
+test('information_schema and SHOW describe the existing databases, tables and columns', async () => {
   await connection.query(
     'CREATE TABLE child (id BIGINT UNSIGNED AUTO_INCREMENT PRIMARY KEY, t_id INT NOT NULL, name VARCHAR(30) NOT NULL, ' +
       'price DECIMAL(10,2) DEFAULT 1.50, made TIMESTAMP DEFAULT CURRENT_TIMESTAMP ON UPDATE CURRENT_TIMESTAMP, ' +
@@ -293,7 +293,7 @@ test('information_schema tells what there is', async () => {
   assert.deepEqual(databases, ['db', 'information_schema', 'mysql', 'performance_schema', 'sys']);
 });
 
-test('LOAD DATA LOCAL INFILE', async () => {
+test("LOAD DATA LOCAL INFILE loads a client's file, and a forbidden server file gets error 1290", async () => {
   await connection.query(
     'CREATE TABLE l (id INT PRIMARY KEY, a VARCHAR(20), b INT DEFAULT 7); SET GLOBAL local_infile = 1',
   );

@@ -48,7 +48,7 @@ async function rowsOf(sql: string): Promise<unknown[][]> {
 
 const pathOf = (name: string): string => join(folder, name);
 
-test('all types go out and come back the same', async () => {
+test('all types keep their values through Parquet export and import', async () => {
   await connection.query(`
     CREATE TABLE one (id INT PRIMARY KEY, ti TINYINT UNSIGNED, bu BIGINT UNSIGNED, iu INT UNSIGNED, f FLOAT, r DOUBLE,
       small DECIMAL(8,2), middle DECIMAL(18,4), large DECIMAL(38,10), huge DECIMAL(65,30), b BIT(9), y YEAR, s VARCHAR(20),
@@ -92,7 +92,7 @@ test('a result without rows is a file without rows', async () => {
   assert.deepEqual(await rowsOf('SELECT COUNT(*) FROM none'), [[0]]);
 });
 
-test('files of pandas: fields find their columns by name, an index without one is left out', async () => {
+test('a Parquet file of pandas is imported by column name, and an index without a column is skipped', async () => {
   await connection.query(`CREATE TABLE pandas (kind CHAR(1), at DATETIME(6), id INT, seen TIMESTAMP NULL, name VARCHAR(9), price DECIMAL(5,2),
     isnew BOOL)`);
   await connection.query(`IMPORT INTO pandas FROM '${pathOf('pandas.parquet')}' FORMAT 'parquet'`);
@@ -103,7 +103,7 @@ test('files of pandas: fields find their columns by name, an index without one i
   ]);
 });
 
-test('files of Spark, with their old timestamps, sent by the client', async () => {
+test('LOAD DATA LOCAL imports a Parquet file of Spark with legacy timestamps', async () => {
   await connection.query('CREATE TABLE spark (id INT, name VARCHAR(9), at DATETIME, amount DECIMAL(38,4))');
   const bytes = await readFile(pathOf('spark.parquet'));
   await connection.query({
@@ -117,7 +117,7 @@ test('files of Spark, with their old timestamps, sent by the client', async () =
   ]);
 });
 
-test('zstd, pages of the second version, unsigned numbers; fields go where the statement says', async () => {
+test('IMPORT INTO reads zstd, v2 data pages and unsigned integers, with a column list and SET', async () => {
   await connection.query(`CREATE TABLE zstd (a BIGINT, b BIGINT UNSIGNED, day DATE, clock TIME(6), small INT, note VARCHAR(9), raw BLOB,
     twice BIGINT)`);
   await connection.query(`IMPORT INTO zstd (a, b, day, clock, small, @n, raw) SET note = UPPER(@n), twice = a * 2
@@ -131,7 +131,7 @@ test('zstd, pages of the second version, unsigned numbers; fields go where the s
   ]);
 });
 
-test('what cannot be read or written is refused', async () => {
+test('Parquet import and export refuse invalid files, unknown columns and missing privileges', async () => {
   const importing = (name: string, table = 'none'): Promise<unknown> =>
     connection.query(`IMPORT INTO ${table} FROM '${pathOf(name)}' FORMAT 'parquet'`);
   await assert.rejects(importing('pandas.parquet'), {
@@ -159,7 +159,7 @@ test('what cannot be read or written is refused', async () => {
   });
 });
 
-test('IMPORT INTO takes text with commas, too', async () => {
+test('IMPORT INTO reads CSV files', async () => {
   await writeFile(pathOf('a.csv'), '1,"two, three"\n2,four\n');
   await connection.query('CREATE TABLE csv (a INT, b VARCHAR(20))');
   await connection.query(`IMPORT INTO csv FROM '${pathOf('a.csv')}'`);

@@ -39,7 +39,7 @@ async function linesOf(collationId: number, talk: (to: Conversation) => Promise<
   return lines;
 }
 
-test('parameters are described by what they are compared with or stored in', async () => {
+test('a parameter is reported with the type of the column that it is compared with or stored in', async () => {
   const lines = await linesOf(UTF8MB4, async (to) => {
     await to.prepare('SELECT ?, id FROM things WHERE id = ? AND day > ? LIMIT ?');
     await to.prepare('INSERT INTO things VALUES (?, ?, ?, ?, ?)');
@@ -58,7 +58,7 @@ test('parameters are described by what they are compared with or stored in', asy
   ]);
 });
 
-test('changes of tables that are not there fail when they are prepared', async () => {
+test('preparing a write to a missing table fails with error 1146', async () => {
   const lines = await linesOf(UTF8MB4, async (to) => void (await to.prepare('DELETE FROM nowhere WHERE id = ?')));
   assert.deepEqual(lines, [`ERR 1146 "#42S02Table 'db.nowhere' doesn't exist"`]);
 });
@@ -76,7 +76,7 @@ test('after a reset the character sets are those of the server', async () => {
   );
 });
 
-test('no client speaks a character set whose ASCII characters have several bytes', async () => {
+test('a character set with multi-byte ASCII characters is refused as the client character set', async () => {
   const lines: string[] = [];
   const signIn = { port: server.port, database: 'db', capabilities: BASIC_CAPABILITIES, collationId: UCS2 };
   const to = await Conversation.open(signIn, (line) => lines.push(line));
@@ -94,13 +94,13 @@ test('names in commands come in the character set of the client', async () => {
   assert.equal(lines[1], 'OK affected=0 id=0 warnings=0 status=AUTOCOMMIT');
 });
 
-test('COM_FIELD_LIST looks at its pattern', async () => {
+test('COM_FIELD_LIST filters columns by its pattern', async () => {
   const columns = async (pattern: string): Promise<number> =>
     (await linesOf(UTF8MB4, (to) => to.fieldList('things', pattern))).length - 1;
   assert.deepEqual(await Promise.all(['', 'D%', 'd_y', 'd\\_y', 'i.'].map(columns)), [5, 2, 1, 0, 0]);
 });
 
-test('a cursor ends when more rows are asked for than there are', async () => {
+test('a cursor reports LAST_ROW_SENT only when a fetch goes beyond its last row', async () => {
   const statuses: number[] = [];
   await linesOf(UTF8MB4, async (to) => {
     const statement = await to.prepare('SELECT 1 UNION ALL SELECT 2');
@@ -115,7 +115,7 @@ test('a cursor ends when more rows are asked for than there are', async () => {
   assert.deepEqual(statuses, [Status.AUTOCOMMIT | Status.CURSOR_EXISTS, Status.AUTOCOMMIT | Status.LAST_ROW_SENT]);
 });
 
-test('a cursor over many rows lies on disk, until it was read or its connection ends', async () => {
+test('a large cursor spills to disk until it is read or its connection ends', async () => {
   const files = server.sql.context.memory.files;
   const lines = await linesOf(UTF8MB4, async (to) => {
     const numbers = 'WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 900)';
@@ -134,7 +134,7 @@ test('a cursor over many rows lies on disk, until it was read or its connection 
   assert.equal(server.sql.context.memory.usedBytes, 0);
 });
 
-test('clients that track the session learn what changed', async () => {
+test('clients with CLIENT_SESSION_TRACK receive session state changes', async () => {
   const lines: string[] = [];
   const capabilities = BASIC_CAPABILITIES | Capability.SESSION_TRACK;
   const signIn = { port: server.port, database: 'db', capabilities, collationId: UTF8MB4 };
@@ -157,7 +157,7 @@ test('clients that track the session learn what changed', async () => {
   ]);
 });
 
-test('that more results follow is said behind the columns already', async () => {
+test('MORE_RESULTS_EXISTS is already set in the EOF packet after the column definitions', async () => {
   const lines: string[] = [];
   const capabilities = BASIC_CAPABILITIES | Capability.MULTI_STATEMENTS;
   const signIn = { port: server.port, database: 'db', capabilities, collationId: UTF8MB4 };
@@ -171,7 +171,7 @@ test('that more results follow is said behind the columns already', async () => 
   );
 });
 
-test('the answer about warnings has none itself', async () => {
+test('the response to SHOW WARNINGS has a warning count of 0', async () => {
   const lines = await linesOf(UTF8MB4, async (to) => {
     await to.query('DROP TABLE IF EXISTS nowhere');
     await to.query('SHOW WARNINGS');

@@ -19,7 +19,7 @@ after(() => server.close());
 const GROUPS = `SELECT name AS name, ru_per_sec AS ru, priority AS priority, burstable AS burst, query_limit AS query_limit,
   resource_group_type AS type, thread_priority AS thread FROM information_schema.resource_groups WHERE name LIKE 'g%' ORDER BY name`;
 
-test('groups are made as in TiDB and as in MySQL', async () => {
+test('resource groups can be created with the syntax of TiDB and of MySQL', async () => {
   await root.query(`CREATE RESOURCE GROUP IF NOT EXISTS g1 RU_PER_SEC = 500 PRIORITY = HIGH BURSTABLE
     QUERY_LIMIT = (EXEC_ELAPSED = '1m30s', ACTION = KILL, WATCH = SIMILAR DURATION = '10m')`);
   await root.query('CREATE RESOURCE GROUP g2 TYPE = USER VCPU = 0 THREAD_PRIORITY = 5 DISABLE');
@@ -91,7 +91,7 @@ test('statements count for the group of their account, their session or their hi
   await root.query('DROP USER app; DROP RESOURCE GROUP app; DROP RESOURCE GROUP other');
 });
 
-test('who has taken more than its units waits for them, and KILL reaches it', async () => {
+test('a resource group that exceeds RU_PER_SEC is throttled, and KILL QUERY ends the wait', async () => {
   await root.query(
     'CREATE RESOURCE GROUP slow RU_PER_SEC = 10; CREATE USER slow RESOURCE GROUP slow; GRANT ALL ON d.* TO slow',
   );
@@ -108,7 +108,7 @@ test('who has taken more than its units waits for them, and KILL reaches it', as
   await root.query('DROP USER slow; DROP RESOURCE GROUP slow');
 });
 
-test('a statement that takes too long is ended, and others like it do not begin', async () => {
+test('QUERY_LIMIT kills a runaway query, and WATCH refuses similar ones', async () => {
   await root.query(
     `CREATE RESOURCE GROUP short QUERY_LIMIT = (EXEC_ELAPSED = '100ms', ACTION = KILL, WATCH = SIMILAR DURATION = '1h')`,
   );
@@ -136,7 +136,7 @@ test('a statement that takes too long is ended, and others like it do not begin'
   ]);
 });
 
-test('as many statements run as innodb_thread_concurrency says, the others wait, and KILL reaches them', async () => {
+test('statements beyond innodb_thread_concurrency wait, and KILL ends the wait', async () => {
   await root.query('SET GLOBAL innodb_thread_concurrency = 1; DROP RESOURCE GROUP short; CREATE USER worker');
   const clients = [1, 2, 3].map(() => server.connect({ user: 'worker' }));
   const [first, second, third] = (await Promise.all(clients)) as [Connection, Connection, Connection];

@@ -40,7 +40,7 @@ async function value(sql: string, from = connection): Promise<unknown> {
   return (rows as unknown[][])[0]?.[0];
 }
 
-test('links lead neither out of the folder nor into it', async () => {
+test('secure_file_priv is checked after symbolic links are resolved', async () => {
   await symlink(join(outside, 'secret'), join(folder, 'out'));
   await symlink(outside, join(folder, 'up'));
   for (const name of ['out', 'up/secret', '../secret', '../in-beside', 'up/new']) {
@@ -54,7 +54,7 @@ test('links lead neither out of the folder nor into it', async () => {
   assert.equal(await readFile(join(folder, 'five'), 'utf8'), '5\n');
 });
 
-test('without the FILE privilege there are no files', async () => {
+test('without the FILE privilege, server files can be neither read nor written', async () => {
   await writeFile(join(folder, 'one'), '1\n');
   await connection.query("CREATE USER reader IDENTIFIED BY 'p'; GRANT SELECT, INSERT ON db.* TO reader");
   const reader = await server.connect({ user: 'reader', password: 'p', database: 'db', rowsAsArray: true });
@@ -66,7 +66,7 @@ test('without the FILE privilege there are no files', async () => {
   assert.equal(String(await value(`SELECT LOAD_FILE('${path}')`)), '1\n');
 });
 
-test('a server may have none, and one may have all', async () => {
+test('secure_file_priv allows no path when it is NULL, and every path when it is empty', async () => {
   const none = await serverWith({ secure_file_priv: null });
   const all = await serverWith({ secure_file_priv: '', datadir: `${outside}${sep}` });
   try {
@@ -87,7 +87,7 @@ test('a server may have none, and one may have all', async () => {
   }
 });
 
-test('what no packet could hold is not loaded', async () => {
+test('LOAD_FILE returns NULL with a warning for a file above max_allowed_packet', async () => {
   await writeFile(join(folder, 'long'), 'x'.repeat(2000));
   await connection.query('SET GLOBAL max_allowed_packet = 1024');
   const other = await server.connect({ rowsAsArray: true });
@@ -110,7 +110,7 @@ async function killed(sql: string, isUnderWay: () => Promise<boolean>): Promise<
   assert.equal(await value('SELECT 1'), 1);
 }
 
-test('KILL ends a large result on its way to a file', async () => {
+test('KILL ends a running SELECT … INTO OUTFILE', async () => {
   await connection.query(
     'CREATE TABLE n (i INT PRIMARY KEY); INSERT INTO n WITH RECURSIVE r AS (SELECT 1 i UNION ALL SELECT i + 1 FROM r WHERE i < 1000) SELECT i FROM r',
   );
@@ -143,7 +143,7 @@ test('KILL ends a load from a pipe that nobody writes to, and the next one reads
   assert.equal(info, 'Records: 2  Deleted: 0  Skipped: 0  Warnings: 0');
 });
 
-test('LOAD XML takes files of clients, too', async () => {
+test('LOAD XML LOCAL reads a file of the client', async () => {
   await connection.query('SET GLOBAL local_infile = 1; CREATE TABLE x (a INT, b VARCHAR(9) NOT NULL)');
   const [result] = await connection.query({
     sql: "LOAD XML LOCAL INFILE 'x' INTO TABLE x ROWS IDENTIFIED BY '<item>' IGNORE 1 ROWS",

@@ -104,7 +104,7 @@ test('the general log has everything that clients send', async () => {
   assert.deepEqual(new Set(commands.map(({ c }) => c)), new Set(['Connect', 'Prepare', 'Execute', 'Query', 'Quit']));
 });
 
-test('the audit log says who did what', async () => {
+test('the audit log records actions with their accounts', async () => {
   await root.query("SET GLOBAL audit_log_policy = 'ALL'");
   await root.query(
     `CREATE USER clerk IDENTIFIED BY '${PASSWORD}'; GRANT SELECT ON d.* TO clerk; SELECT 1; DROP TABLE IF EXISTS none`,
@@ -150,7 +150,7 @@ test('the audit log says who did what', async () => {
   }
 });
 
-test('the audit log gives way to new files, and keeps some of them', async () => {
+test('the audit log rotates by size, and keeps audit_log_rotations old files', async () => {
   await root.query(
     "SET GLOBAL audit_log_rotate_on_size = 2000, audit_log_rotations = 2, audit_log_include_commands = ''",
   );
@@ -167,7 +167,7 @@ test('the audit log gives way to new files, and keeps some of them', async () =>
   assert.equal(text, 'SELECT 39');
 });
 
-test('settings that make no sense are refused, and logs are written only where they belong', async () => {
+test('invalid log settings and log paths outside the allowed directory are refused', async () => {
   for (const [sql, errno] of [
     ["SET GLOBAL log_output = 'DISK'", 1231],
     ["SET GLOBAL slow_query_log_file = '/etc/passwd'", 1231],

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { rowsOf, startSqlServer } from './sql-server.ts';
 
-test('those of mysql have no definition: a dump with them would overwrite the accounts of whoever loads it', async () => {
+test('SHOW CREATE TABLE fails for mysql.user, so that a dump cannot overwrite accounts', async () => {
   const server = await startSqlServer();
   const root = await server.connect();
   const [shown] = await rowsOf(root, 'SHOW CREATE TABLE performance_schema.threads');

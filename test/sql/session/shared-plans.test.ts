@@ -16,7 +16,7 @@ async function run<T extends QueryResult>(connection: Connection, way: Way, sql:
   return result;
 }
 
-describe('plans of several sessions', () => {
+describe('the plan cache shared by sessions', () => {
   let server: SqlServer;
   let one: Connection;
   let other: Connection;
@@ -42,7 +42,7 @@ describe('plans of several sessions', () => {
   };
 
   for (const way of ['query', 'execute'] as const) {
-    it(`${way}: each session divides as precisely as it asked for`, async () => {
+    it(`${way}: each session uses its own div_precision_increment`, async () => {
       const sql = 'SELECT n / 3 FROM item WHERE id = 1';
       assert.equal(await value(one, way, sql), '2.3333');
       await other.query('SET div_precision_increment = 8');
@@ -54,7 +54,7 @@ describe('plans of several sessions', () => {
       assert.equal(await value(other, way, sql), '2.3333');
     });
 
-    it(`${way}: found rows are counted for those who asked for them`, async () => {
+    it(`${way}: affected rows follow each session's CLIENT_FOUND_ROWS flag`, async () => {
       const count = async (connection: Connection): Promise<number> => {
         const sql = 'UPDATE item SET n = 7 WHERE id < 3';
         return (await run<ResultSetHeader>(connection, way, sql)).affectedRows;
@@ -226,7 +226,7 @@ describe('plans of several sessions', () => {
     assert.equal(made, 0);
   });
 
-  it('a prepared text means to each session what it meant when that prepared it', async () => {
+  it('a prepared statement keeps the sql_mode that its session had when preparing it', async () => {
     const sql = 'SELECT "n" AS found FROM item WHERE id = 1';
     const found = async (connection: Connection): Promise<unknown> => {
       const [rows] = await connection.execute<RowDataPacket[]>(sql);
@@ -241,7 +241,7 @@ describe('plans of several sessions', () => {
     assert.equal(await found(late), 'n');
   });
 
-  it('a temporary table is in the way of its own session only', async () => {
+  it('a temporary table hides a base table only in its own session', async () => {
     const sql = 'SELECT COUNT(*) AS found FROM item WHERE id > ?';
     const found = async (connection: Connection): Promise<unknown> => {
       const [rows] = await connection.execute<RowDataPacket[]>(sql, [0]);
@@ -255,7 +255,7 @@ describe('plans of several sessions', () => {
     assert.equal(await found(one), 2);
   });
 
-  it('whoever may not read a table is refused what others have prepared', async () => {
+  it('a statement that another session has prepared still needs the SELECT privilege', async () => {
     const sql = 'SELECT n FROM item WHERE id = ?';
     await one.execute(sql, [1]);
     await one.query('CREATE USER guest');

@@ -30,7 +30,7 @@ const QUERIES = [
   'SELECT MIN(author), MAX(author), MAX(id), MIN(day) FROM post @ UNION ALL SELECT MIN(id), MAX(id), 0, 0 FROM post @ WHERE author = -1',
 ];
 
-test('joins, subqueries, windows and aggregates that need few rows', async (t) => {
+test('joins, subqueries, windows and aggregates that need few rows read only part of the table', async (t) => {
   const server = await startSqlServer();
   t.after(() => server.close());
   const connection = await server.connect({ multipleStatements: true });

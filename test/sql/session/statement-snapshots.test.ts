@@ -35,7 +35,7 @@ async function until(condition: () => boolean): Promise<void> {
 
 const reads = (): number => server.storage.activeReads;
 
-test('statements that end, well or not, hold nothing afterwards', async () => {
+test('a statement releases its snapshot whether it succeeds or fails', async () => {
   await until(() => reads() === 0);
   await connection.query('SELECT COUNT(*) FROM t');
   assert.equal(reads(), 0);

@@ -30,7 +30,7 @@ async function errorOf(running: Promise<unknown>): Promise<number | undefined> {
   );
 }
 
-test('events run when they are due, and go when they are over', async () => {
+test('events run when they are due, and are dropped or disabled after their last run', async () => {
   await admin.query('CREATE EVENT again ON SCHEDULE EVERY 1 SECOND DO INSERT INTO t VALUES (1)');
   // This event inserts 2 only if it runs in the time zone of its definition.
   await admin.query("SET time_zone = '+02:00'");
@@ -52,7 +52,7 @@ test('events run when they are due, and go when they are over', async () => {
   await admin.query('DROP EVENT again; DROP EVENT kept');
 });
 
-test('an endless program ends by KILL or by its time, and is in nobody’s way', async () => {
+test('an endless stored routine blocks no other session, and ends by KILL QUERY or MAX_EXECUTION_TIME', async () => {
   await admin.query(
     'CREATE PROCEDURE endless() BEGIN DECLARE CONTINUE HANDLER FOR SQLEXCEPTION SET @a = 1; l: LOOP SET @b = 1; END LOOP; END',
   );
@@ -68,14 +68,14 @@ test('an endless program ends by KILL or by its time, and is in nobody’s way',
   await other.end();
 });
 
-test('a prepared CALL answers several results', async () => {
+test('a prepared CALL returns several result sets', async () => {
   await admin.query('CREATE PROCEDURE p(IN a INT, OUT b INT) BEGIN SELECT a; SELECT a + 1 AS c; SET b = a + 2; END');
   const [results] = await admin.execute('CALL p(?, @b)', [5]);
   assert.deepEqual(JSON.stringify((results as unknown[]).slice(0, 2)), '[[{"a":5}],[{"c":6}]]');
   assert.deepEqual(await rowsOf(admin, 'SELECT @b'), [{ '@b': 7 }]);
 });
 
-test('what was granted on a routine goes with it', async () => {
+test('dropping a routine removes its grants', async () => {
   await admin.query('CREATE PROCEDURE granted() SELECT 1; CREATE USER somebody');
   await admin.query('GRANT EXECUTE ON PROCEDURE granted TO somebody');
   const grants = async (): Promise<number> => (await rowsOf(admin, 'SHOW GRANTS FOR somebody')).length;
@@ -84,7 +84,7 @@ test('what was granted on a routine goes with it', async () => {
   assert.equal(await grants(), 1);
 });
 
-test('SHOW TRIGGERS has them in the order in which they run, from which dumps make them again', async () => {
+test('SHOW TRIGGERS lists triggers in execution order, so that dumps preserve it', async () => {
   const timesOfNames = { delta: 'AFTER DELETE', first: 'AFTER UPDATE', zeta: 'BEFORE INSERT', alpha: 'BEFORE INSERT' };
   await admin.query('CREATE TABLE watched (a INT)');
   for (const [name, time] of Object.entries(timesOfNames)) {
@@ -110,7 +110,7 @@ const LOGGED = [
   'DROP TRIGGER tr',
 ];
 
-test('the log has the definitions with their definer, and the rows that triggers change', async () => {
+test('the binlog has stored program DDL with its definer, and the rows that triggers change', async () => {
   await admin.query('FLUSH LOGS');
   for (const sql of LOGGED) await admin.query(sql);
   const file = (await rowsOf(admin, 'SHOW MASTER STATUS'))[0]?.['File'];

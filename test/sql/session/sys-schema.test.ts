@@ -16,7 +16,7 @@ before(async () => {
 });
 after(() => server.close());
 
-test('every view can be read, and has the columns that information_schema tells', async () => {
+test('every sys view can be read, and has the columns that information_schema lists', async () => {
   const views = await rowsOf(
     root,
     `SELECT table_name AS name, GROUP_CONCAT(column_name ORDER BY ordinal_position) AS columns
@@ -29,7 +29,7 @@ test('every view can be read, and has the columns that information_schema tells'
   }
 });
 
-test('sessions and statements', async () => {
+test('sys views show current sessions and statement statistics', async () => {
   await root.query('CREATE TABLE d.t (a INT)');
   await root.query('USE d');
   await root.query('SELECT a + 1, a + 2, a + 3, a + 4, a + 5, a + 6, a + 7 FROM t WHERE a > 100');
@@ -70,7 +70,7 @@ test('sessions and statements', async () => {
   assert.deepEqual(await rowsOf(root, 'SELECT * FROM sys.statements_with_errors_or_warnings'), []);
 });
 
-test('who reads a view needs it and what is below it', async () => {
+test('reading a sys view needs privileges on the view and on its underlying tables', async () => {
   await root.query("CREATE USER reader@'%'");
   const reader = await server.connect({ user: 'reader' });
   await assert.rejects(reader.query('USE sys'), { errno: 1044 });
@@ -85,7 +85,7 @@ test('who reads a view needs it and what is below it', async () => {
   assert.deepEqual(await rowsOf(reader, "SELECT sys.quote_identifier('a') AS a"), [{ a: '`a`' }]);
 });
 
-test('nobody changes it', async () => {
+test('DDL on the sys schema is refused, even for root', async () => {
   await assert.rejects(root.query('CREATE DATABASE sys'), { errno: 1007 });
   const refused = [
     'DROP DATABASE sys',
@@ -101,7 +101,7 @@ test('nobody changes it', async () => {
   for (const statement of refused) await assert.rejects(root.query(statement), { errno: 1044 }, statement);
 });
 
-test('a database of that name, which users could make before there was this one, stays theirs', async () => {
+test('a user database named sys from an earlier version hides the built-in one until it is dropped', async () => {
   const older = await startSqlServer();
   await older.sql.catalog.change((schema) =>
     schema.putDatabase({

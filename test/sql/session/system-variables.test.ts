@@ -22,7 +22,7 @@ function convert(name: string, value: Datum): { readonly value: Datum; readonly 
   return { value: convertForVariable(variable(name), { value, type }, (warning) => warnings.push(warning)), warnings };
 }
 
-test('the table is whole: sorted, typed, every default in its own range', () => {
+test('the system variable definitions are sorted, and every default is valid for its type and range', () => {
   assert.ok(variableDefinitions.length > 600);
   for (const [i, definition] of variableDefinitions.entries()) {
     const { name, type, default: value, minimum, maximum } = definition;
@@ -42,20 +42,20 @@ test('the table is whole: sorted, typed, every default in its own range', () => 
   }
 });
 
-test('names in any case, and the two that old drivers still use', () => {
+test('variable names are case-insensitive, and the legacy name tx_isolation is accepted', () => {
   assert.equal(findVariable('AutoCommit')?.name, 'autocommit');
   assert.equal(findVariable('tx_isolation')?.name, 'transaction_isolation');
   assert.equal(findVariable('no_such_variable'), undefined);
 });
 
-test('values as SHOW VARIABLES writes them', () => {
+test("values are formatted as in MySQL's SHOW VARIABLES", () => {
   assert.equal(variableText(variable('autocommit'), 1), 'ON');
   assert.equal(variableText(variable('max_connections'), 151), '151');
   assert.equal(variableText(variable('long_query_time'), 10), '10.000000');
   assert.equal(variableText(variable('secure_file_priv'), null), '');
 });
 
-test('flags take 0, 1, ON, OFF, TRUE, FALSE and nothing else', () => {
+test('boolean variables accept only 0, 1, ON, OFF, TRUE and FALSE', () => {
   for (const [given, value] of [
     [1, 1],
     [0, 0],
@@ -69,7 +69,7 @@ test('flags take 0, 1, ON, OFF, TRUE, FALSE and nothing else', () => {
   assert.throws(() => convert('autocommit', Decimal.parse('1.5') as Decimal), { errno: 1232 });
 });
 
-test('numbers are cut to their limits with a warning', () => {
+test('numeric variables are clamped to their range with a warning', () => {
   assert.deepEqual(convert('net_write_timeout', 600), { value: 600, warnings: [] });
   const { value, warnings } = convert('wait_timeout', 99_999_999);
   assert.equal(value, 31_536_000);
@@ -80,7 +80,7 @@ test('numbers are cut to their limits with a warning', () => {
   });
 });
 
-test('enumerations by name and number', () => {
+test('enumeration variables accept a name or a number, and refuse unknown values', () => {
   assert.equal(convert('transaction_isolation', 'read-committed').value, 'READ-COMMITTED');
   assert.equal(convert('completion_type', 1).value, 'CHAIN');
   assert.throws(() => convert('transaction_isolation', 'chaos'), {
@@ -89,7 +89,7 @@ test('enumerations by name and number', () => {
   });
 });
 
-test('sql_mode: order, combinations, numbers, unknown words', () => {
+test('sql_mode is sorted, expands combination modes, accepts numbers and refuses unknown modes', () => {
   assert.equal(normalizeSqlMode('no_zero_date,ANSI_QUOTES,,'), 'ANSI_QUOTES,NO_ZERO_DATE');
   assert.equal(
     normalizeSqlMode('ANSI'),

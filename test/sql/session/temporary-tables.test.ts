@@ -33,7 +33,7 @@ describe('temporary tables', () => {
     return rows.map((row) => Object.values(row)[0]);
   };
 
-  it('hide a table of the same name from their own session only, whatever plans are kept', async () => {
+  it('a temporary table hides a table of the same name only in its own session, despite cached plans', async () => {
     for (let i = 0; i < 3; i++) assert.deepEqual([await read(one), await read(other)], [[7], [7]]);
     await one.query('CREATE TEMPORARY TABLE item (id INT PRIMARY KEY, n INT)');
     assert.deepEqual([await read(one), await read(other)], [[], [7]]);
@@ -43,14 +43,14 @@ describe('temporary tables', () => {
     assert.deepEqual([await read(one), await read(other)], [[7], [7]]);
   });
 
-  it('end with COM_RESET_CONNECTION', async () => {
+  it('COM_RESET_CONNECTION drops temporary tables', async () => {
     await one.query('CREATE TEMPORARY TABLE item (id INT PRIMARY KEY, n INT)');
     assert.deepEqual(await read(one), []);
     await one.reset();
     assert.deepEqual(await read(one), [7]);
   });
 
-  it('are full when all of them together take more than temptable_max_ram, and give back what they took', async () => {
+  it('temporary tables are full when their total size exceeds temptable_max_ram, and release their memory', async () => {
     await one.query('SET GLOBAL temptable_max_ram = 2097152');
     const fill = async (connection: Connection): Promise<void> => {
       await connection.query('CREATE TEMPORARY TABLE heap (id INT AUTO_INCREMENT PRIMARY KEY, t LONGTEXT)');

@@ -12,7 +12,7 @@ function zone(name: string): NonNullable<ReturnType<typeof findTimeZone>> {
 
 const utc = (text: string): number => Date.parse(`${text}Z`) * 1000;
 
-test('offsets from −13:59 to +14:00, and nothing beyond', () => {
+test('only time zone offsets from −13:59 to +14:00 are accepted', () => {
   assert.equal(zone('+05:30').offsetSecondsAt(0), 19_800);
   assert.equal(zone('-3:00').name, '-03:00');
   assert.equal(zone('-13:59').offsetSecondsAt(0), -50_340);
@@ -22,7 +22,7 @@ test('offsets from −13:59 to +14:00, and nothing beyond', () => {
   }
 });
 
-test('summer time comes and goes', () => {
+test('the offset of a named time zone changes exactly at daylight saving transitions', () => {
   const berlin = zone('Europe/Berlin');
   assert.equal(berlin.offsetSecondsAt(utc('2026-01-15T12:00:00')), 3600);
   assert.equal(berlin.offsetSecondsAt(utc('2026-03-29T00:59:59')), 3600);
@@ -32,7 +32,7 @@ test('summer time comes and goes', () => {
   assert.equal(zone('Asia/Tokyo').offsetSecondsAt(utc('2026-07-01T00:00:00')), 32_400);
 });
 
-test('local times: a gap goes to its end, an overlap to the earlier instant', () => {
+test('a local time in a daylight saving gap maps to its end, and an ambiguous one to the earlier instant', () => {
   const berlin = zone('Europe/Berlin');
   assert.equal(berlin.toUtcMicros(utc('2026-07-01T12:00:00')), utc('2026-07-01T10:00:00'));
   assert.equal(berlin.toUtcMicros(utc('2026-01-01T12:00:00')), utc('2026-01-01T11:00:00'));
@@ -40,7 +40,7 @@ test('local times: a gap goes to its end, an overlap to the earlier instant', ()
   assert.equal(berlin.toUtcMicros(utc('2026-10-25T02:30:00')), utc('2026-10-25T00:30:00'));
 });
 
-test('every hour of a decade goes to local time and back', () => {
+test('every hour of a decade converts to local time and back', () => {
   const zones = ['Europe/Berlin', 'America/New_York', 'Australia/Lord_Howe'].map(zone);
   for (const each of zones) {
     for (let at = utc('2019-01-01T00:30:00'); at < utc('2029-01-01T00:00:00'); at += 7 * 3_600_000_000) {

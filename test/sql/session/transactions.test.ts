@@ -248,7 +248,7 @@ test('storage errors become MySQL errors', () => {
   assert.deepEqual(failure('disk-full'), [1021, true]);
 });
 
-test('a transaction may write so much and no more', async () => {
+test('a write beyond the transaction size limit fails', async () => {
   const { control, settings } = await open();
   await control.start({ snapshot: false });
   control.startStatement();

@@ -33,7 +33,7 @@ const DOCUMENT = `<?xml version="1.0"?>
   <row><a></a><b>4</b></row>
 </resultset>`;
 
-test('rows are the same however the file is cut', () => {
+test('XML rows are parsed the same for every chunk size', () => {
   const expected = [
     ['1', '<"x">'],
     ['2 & more', '<x>&amp; y'],
@@ -43,7 +43,7 @@ test('rows are the same however the file is cut', () => {
   for (const pieceBytes of [1, 2, 3, 7, 50, 1000]) assert.deepEqual(rowsOf(DOCUMENT, pieceBytes), expected);
 });
 
-test('comments are passed over wherever they stand', () => {
+test('XML comments are skipped in any position', () => {
   const rows = rowsOf('<row><!-- <b>0</b> --><a>1<!-- <b>0</b> --></a></row><row><b>2</b></row>', 1000);
   assert.deepEqual(rows, [
     ['1', null],
@@ -51,7 +51,7 @@ test('comments are passed over wherever they stand', () => {
   ]);
 });
 
-test('a file that is no UTF-8 ends for MySQL at the first byte that begins no character', () => {
+test('an XML file ends at its first invalid UTF-8 byte, as in MySQL', () => {
   const charset = findCharset('utf8mb4');
   assert.ok(charset);
   const reader = new XmlReader({ rowTag: 'row', names: ['a'], charset }, 0);

@@ -47,7 +47,7 @@ async function known(
   };
 }
 
-test('a small table is known exactly', async () => {
+test('the statistics of a small table have exact counts', async () => {
   const { figures, count } = await known([int, int, text], 1000, (i) => [i, i % 7, i % 3 === 0 ? null : `v${i % 5}`]);
   assert.equal(figures.rows, 1000);
   assert.equal(figures.column(1).distinct, 7);
@@ -73,7 +73,7 @@ test('a small table is known exactly', async () => {
   );
 });
 
-test('no rows, one row, one value, nothing but NULL', async () => {
+test('estimates are exact for empty and one-row tables, and for constant and all-NULL columns', async () => {
   const empty = (await known([int, int], 0, (i) => [i, i])).figures;
   assert.deepEqual([empty.rows, empty.distinct([0, 1]), empty.column(1).rowsIn([constant(1)])], [0, 0, 0]);
   assert.equal(
@@ -89,7 +89,7 @@ test('no rows, one row, one value, nothing but NULL', async () => {
   assert.equal(figures.column(2).rowsBetween(undefined, { value: constant(5), open: false }), 0);
 });
 
-test('a sample of a large table: uniform, Zipf, and rows written together', async () => {
+test('a sample of a large table gives close estimates for uniform, Zipf and clustered values', async () => {
   const rows = 120_000;
   const random = new SeededRandom(3);
   const zipf = (): number => Math.floor(10_000 ** random.float());
@@ -128,7 +128,7 @@ test('a sample of a large table: uniform, Zipf, and rows written together', asyn
   assertWithin(1.05, half, rows / 2, 'half of the keys');
 });
 
-test('columns that depend on each other', async () => {
+test('multi-column statistics give close estimates for correlated columns', async () => {
   const cities = 200;
   const { figures } = await known([int, int, int], 20_000, (i) => [i, i % cities, Math.floor((i % cities) / 10)], [
     [1, 2],
@@ -139,7 +139,7 @@ test('columns that depend on each other', async () => {
   assertWithin(1.1, both, 20_000 / cities, 'a city and its country');
 });
 
-test('keys that are no numbers, and numbers with holes', async () => {
+test('estimates are close for string keys and for integer keys with large gaps', async () => {
   const named = (await known([text], 40_000, (i) => [`user${String(i).padStart(9, '0')}`])).figures;
   assert.equal(named.rows, 40_000);
   const from = { value: constant('user000010000', text), open: false };
@@ -148,7 +148,7 @@ test('keys that are no numbers, and numbers with holes', async () => {
   assertWithin(1.05, figures.rows, 60_000, 'rows in two clouds');
 });
 
-test('values of other types are looked up in the order of the column', async () => {
+test('constants of another type are estimated in the sort order of the column', async () => {
   const decimal = fieldTypes.double();
   const { figures } = await known([int, int], 1000, (i) => [i, i % 10]);
   const column = figures.column(1);
@@ -159,14 +159,14 @@ test('values of other types are looked up in the order of the column', async () 
   assert.equal(Math.round(column.rowsIn([unknown])), 100);
 });
 
-test('rows that may be large are read a few at a time', async () => {
+test('sampling a table with LONGTEXT gives close row and distinct counts', async () => {
   const long = fieldTypes.longtext();
   const { figures } = await known([int, long], 50_000, (i) => [i, `text ${i % 100}`]);
   assertWithin(1.05, figures.rows, 50_000, 'rows');
   assertWithin(1.05, figures.column(1).distinct, 100, 'different texts');
 });
 
-test('a table that was counted is not read twice', async () => {
+test('sampling reads fewer rows when the row count is already known', async () => {
   const row = (i: number): readonly Datum[] => [i, i % 100];
   const look = (expectedRows?: number) =>
     collectRows([int, int], 60_000, row, [], {

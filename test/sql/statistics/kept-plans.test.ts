@@ -36,21 +36,21 @@ async function isKept(query: string): Promise<boolean> {
   return plans.hits > before;
 }
 
-test('a rare value has a plan of its own beside that of a common one', async () => {
+test('a rare value and a common value get separate cached plans', async () => {
   const query = (state: string): string => `SELECT SUM(owner) FROM task WHERE state = '${state}'`;
   const seen = [];
   for (const state of ['done', 'done', 'done', 'open', 'open', 'done']) seen.push(await isKept(query(state)));
   assert.deepEqual(seen, [false, false, true, false, true, true]);
 });
 
-test('values that come equally often share a plan', async () => {
+test('equally frequent values share a cached plan', async () => {
   const query = (owner: number): string => `SELECT MAX(state) FROM task WHERE owner = ${owner}`;
   const seen = [];
   for (const owner of [1, 2, 3, 49]) seen.push(await isKept(query(owner)));
   assert.deepEqual(seen, [false, false, true, true]);
 });
 
-test('a text has a few plans at most, however different its values are', async () => {
+test('a statement has a bounded number of cached plans, however its values differ', async () => {
   const sizes = Array.from({ length: 12 }, (_, i) => 2 ** (i % 6));
   const query = (low: number, high: number): string =>
     `SELECT COUNT(*) FROM wide WHERE a < ${low * 60} AND b < ${high * 60} AND c < ${(low + high) * 30}`;
@@ -61,7 +61,7 @@ test('a text has a few plans at most, however different its values are', async (
   assert.equal(plans.misses, before);
 });
 
-test('a prepared statement goes back to the plan that it had for such values', async () => {
+test('a prepared statement reuses its earlier plan for values of similar selectivity', async () => {
   const { planner } = sql.session.session;
   const { plan } = planner;
   let made = 0;
@@ -82,7 +82,7 @@ test('a prepared statement goes back to the plan that it had for such values', a
   assert.deepEqual(counts, [1, 1, 0, 0, 0]);
 });
 
-test('a plan goes when its table has new statistics, however soon after the last', async () => {
+test('new statistics invalidate a cached plan, however soon they follow the previous ones', async () => {
   const query = 'SELECT COUNT(*) FROM task WHERE owner + 0 = 7';
   await sql.query(query);
   await sql.query(query);

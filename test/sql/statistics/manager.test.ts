@@ -49,7 +49,7 @@ async function filled(storage: Storage): Promise<SqlHarness> {
   return sql;
 }
 
-test('statistics come by themselves, and follow the table', async () => {
+test('statistics are collected automatically, and the row count follows DML and DDL', async () => {
   const sql = await filled(await openTestStorage());
   await until(() => isCollected(sql, 't', 200));
   await sql.query('DELETE FROM t WHERE id > 150');
@@ -88,7 +88,7 @@ test('a collection does not erase the rows of an open transaction from the count
   await loader.close();
 });
 
-test('counts are there after a restart', async () => {
+test('row counts survive a restart', async () => {
   const storage = await openTestStorage();
   await (await filled(storage)).close();
   const sql = await SqlHarness.open(storage, hurried);
@@ -96,7 +96,7 @@ test('counts are there after a restart', async () => {
   await sql.close();
 });
 
-test('tables of a store without counts are counted soon', async () => {
+test('tables without stored row counts are counted after startup', async () => {
   const storage = await openTestStorage();
   await (await filled(storage)).close();
   await storage.destroyRange(tableCounts);
@@ -106,7 +106,7 @@ test('tables of a store without counts are counted soon', async () => {
   await sql.close();
 });
 
-test('no round runs before a slow start has finished', async () => {
+test('background statistics work does not run before a slow startup has finished', async () => {
   const storage = await openTestStorage();
   await (await filled(storage)).close();
   await storage.destroyRange(tableCounts);
@@ -130,7 +130,7 @@ test('no round runs before a slow start has finished', async () => {
   assert.deepEqual(bugs, []);
 });
 
-test('a table that is being filled is read once it is full', async () => {
+test('automatic statistics collection waits until a table stops growing', async () => {
   const { after } = hurried.timers;
   let looks = 0;
   let fill: (() => Promise<unknown>) | undefined;
@@ -159,7 +159,7 @@ test('a table that is being filled is read once it is full', async () => {
   await sql.close();
 });
 
-test('a table that changes while it is read is read by nobody else meanwhile', async () => {
+test('a table that changes during statistics collection gets no second concurrent collection', async () => {
   let reading = 0;
   let most = 0;
   const storage = await openTestStorage();
@@ -207,7 +207,7 @@ test('a table that changes while it is read is read by nobody else meanwhile', a
   assert.equal(most, 1);
 });
 
-test('a machine that is busy with others delays no collection, nor a close', { timeout: 60_000 }, async () => {
+test('an overloaded machine stalls neither statistics collection nor shutdown', { timeout: 60_000 }, async () => {
   let passedMs = 0;
   const busy: Env = {
     ...hurried,

@@ -29,7 +29,7 @@ function packed(pairs: readonly KvPair[]): PackedRows {
   return { bytes: Buffer.concat(pieces), places, count: pairs.length };
 }
 
-test('pages from all over the table, the last rows among them, however the rows come', () => {
+test('sampled pages are spread over the whole table and include its last rows, for any batch size', () => {
   const first = table.slice(0, PER_PAGE);
   for (const takesPacked of [false, true]) {
     const size = { rows: first.length, bytes: bytesOfPairs(first) };

@@ -37,7 +37,7 @@ async function damage(table: string, index: string, kind: 'missing' | 'extra'): 
   await transaction.commit();
 }
 
-test('a sound table is OK, one with a wrong index is not', async () => {
+test('CHECK TABLE accepts a consistent table, and reports an inconsistent index', async () => {
   await connection.query(
     'CREATE TABLE t (id INT PRIMARY KEY, a VARCHAR(20), b DECIMAL(10,2), UNIQUE KEY ua (a), KEY kb (b, a))',
   );
@@ -64,7 +64,7 @@ test('a sound table is OK, one with a wrong index is not', async () => {
   assert.match(String((await rowsOf(connection, 'CHECK TABLE t'))[0]?.['Msg_text']), /^Index 'kb' has wrong entries: /);
 });
 
-test('checksums are those of MySQL, whatever the types', async () => {
+test('CHECKSUM TABLE returns the same values as MySQL for all types', async () => {
   for (const [i, [definition, rows, checksum]] of CHECKSUMS.entries()) {
     await connection.query(`CREATE TABLE sum${i} ${definition}`);
     await connection.query(`INSERT INTO sum${i} ${rows}`);
@@ -73,7 +73,7 @@ test('checksums are those of MySQL, whatever the types', async () => {
   }
 });
 
-test('a checksum is of the rows as the transaction sees them', async () => {
+test('CHECKSUM TABLE covers the rows as the transaction sees them', async () => {
   await connection.query('CREATE TABLE c (id INT PRIMARY KEY, v VARCHAR(10))');
   const checksum = async (): Promise<unknown> => (await rowsOf(connection, 'CHECKSUM TABLE c'))[0]?.['Checksum'];
   assert.equal(await checksum(), 0);

@@ -55,7 +55,7 @@ function isOf({ startTs }: CommittedVersion): (other: CommittedVersion) => boole
   return (other) => other.startTs === startTs;
 }
 
-test('a row that is changed once leaves nothing else', async () => {
+test('a row that a transaction changes once stores no intermediate row image', async () => {
   await run(
     'CREATE TABLE t (id INT PRIMARY KEY, v TINYINT)',
     'INSERT INTO t VALUES (1, 10), (2, 20), (3, 30), (4, 40)',
@@ -63,7 +63,7 @@ test('a row that is changed once leaves nothing else', async () => {
   assert.deepEqual(await states(), { images: [], last: ['1.1=10', '1.2=20', '1.3=30', '1.4=40'] });
 });
 
-test('written, updated, deleted and written again', async () => {
+test('a row that a transaction changes several times stores an image of each intermediate state', async () => {
   await run(
     'BEGIN',
     'INSERT INTO t VALUES (5, 50)',
@@ -78,13 +78,13 @@ test('written, updated, deleted and written again', async () => {
   assert.deepEqual(await states(), { images: ['1.1=60'], last: ['2.1=gone'] });
 });
 
-test('rows that move one after the other within a statement', async () => {
+test('a primary key that one UPDATE frees and reuses stores an intermediate image of the deletion', async () => {
   await run('CREATE TABLE moving (id INT PRIMARY KEY, v TINYINT)', 'INSERT INTO moving VALUES (1, 10), (2, 20)');
   await run('UPDATE moving SET id = id + 1 ORDER BY id DESC');
   assert.deepEqual(await states(), { images: ['1.1=gone'], last: ['1.2=gone', '1.2=10', '1.1=20'] });
 });
 
-test('images go with what is undone', async () => {
+test('a statement or savepoint rollback discards its intermediate row images', async () => {
   await run(
     'CREATE TABLE undone (id INT PRIMARY KEY, v TINYINT)',
     'BEGIN',
@@ -96,7 +96,7 @@ test('images go with what is undone', async () => {
   assert.deepEqual(await states(), { images: ['1.2=20'], last: ['1.1=10', '3.1=21'] });
 });
 
-test('notes of a statement stay where IGNORE undoes its first row', async () => {
+test('the binlog metadata of a statement is kept when IGNORE rolls back its first row', async () => {
   await run('CREATE TABLE parent (id INT PRIMARY KEY, v TINYINT)', 'INSERT INTO parent VALUES (1, 1), (2, 2)');
   await run('CREATE TABLE child (id INT PRIMARY KEY, p INT, FOREIGN KEY (p) REFERENCES parent (id) ON UPDATE CASCADE)');
   await run('INSERT INTO child VALUES (10, 1)', "SET binlog_row_image = 'minimal'");
@@ -109,7 +109,7 @@ test('notes of a statement stay where IGNORE undoes its first row', async () => 
   assert.deepEqual((await sql.query('SELECT id FROM parent')).rows, [['1'], ['7']]);
 });
 
-test('large transactions tell the same', async () => {
+test('a large transaction stores intermediate row images like a small one', async () => {
   await run('CREATE TABLE large (id INT PRIMARY KEY, v TINYINT)', 'SET cte_max_recursion_depth = 9999', 'BEGIN');
   await run(
     'INSERT INTO large WITH RECURSIVE n AS (SELECT 1 i UNION ALL SELECT i + 1 FROM n WHERE i < 5000) SELECT i, 1 FROM n',
@@ -120,14 +120,14 @@ test('large transactions tell the same', async () => {
   assert.deepEqual([last.length, ...last.slice(-3)], [5000, '1.4998=1', '3.1=3', '2.2=2']);
 });
 
-test('a transaction is hidden as a whole or not at all', async () => {
+test('sql_log_bin and binlog_format cannot be set inside a transaction', async () => {
   await run('BEGIN');
   await assert.rejects(sql.query('SET sql_log_bin = 0'), { errno: 1694 });
   await assert.rejects(sql.query('SET binlog_format = ROW'), { errno: 1679 });
   await run('COMMIT', 'SET sql_log_bin = 1');
 });
 
-test('nobody hears of temporary tables, nor of rows while sql_log_bin is off', async () => {
+test('no row images are stored for temporary tables, or while sql_log_bin is off', async () => {
   await run(
     'CREATE TEMPORARY TABLE own (id INT PRIMARY KEY, v TINYINT)',
     'CREATE TABLE shared (id INT PRIMARY KEY, v TINYINT)',

@@ -42,7 +42,7 @@ async function lastChanges(): Promise<string[]> {
     });
 }
 
-test('each statement has numbers of its own, and a row that moves has one for both keys', async () => {
+test('row changes are numbered per statement, and a primary key update has one number for both keys', async () => {
   await run('CREATE TABLE t (id INT PRIMARY KEY, u INT UNIQUE, v INT)');
   await run('INSERT INTO t VALUES (1, 1, 1), (2, 2, 2), (3, 3, 3)');
   assert.deepEqual(await lastChanges(), ['1.1 +1', '1.2 +2', '1.3 +3']);
@@ -53,7 +53,7 @@ test('each statement has numbers of its own, and a row that moves has one for bo
   assert.ok(entries.length > 0 && entries.every(({ order }) => order === undefined));
 });
 
-test('REPLACE is an update where the last unique key is all that was in its way', async () => {
+test('REPLACE is recorded as an update if it conflicts only on the last unique key', async () => {
   await run('CREATE TABLE r (id INT PRIMARY KEY, u INT UNIQUE)', 'INSERT INTO r VALUES (1, 1), (2, 2), (3, 3)');
   await run('REPLACE INTO r VALUES (7, 2)');
   assert.deepEqual(await lastChanges(), ['1.1 -2', '1.1 +7']);
@@ -63,7 +63,7 @@ test('REPLACE is an update where the last unique key is all that was in its way'
   assert.deepEqual(await lastChanges(), ['1.2 +7']);
 });
 
-test('what is undone leaves no number behind', async () => {
+test('rolled-back statements leave no gaps in the statement numbers of a transaction', async () => {
   await run('CREATE TABLE undone (id INT PRIMARY KEY)', 'BEGIN', 'INSERT INTO undone VALUES (1)');
   await assert.rejects(sql.query('INSERT INTO undone VALUES (2), (3), (1)'), { errno: 1062 });
   await run('INSERT INTO undone VALUES (4)', 'SAVEPOINT s', 'INSERT INTO undone VALUES (5)', 'ROLLBACK TO s');
@@ -73,7 +73,7 @@ test('what is undone leaves no number behind', async () => {
   assert.deepEqual(await lastChanges(), ['1.1 +1', '2.1 +4', '4.1 +6', '5.1 +7'], 'SAVEPOINT is the third');
 });
 
-test('the batches of a file are one statement', async () => {
+test('all batches of a LOAD DATA have the same statement number', async () => {
   await run('CREATE TABLE filled (id INT PRIMARY KEY)', 'BEGIN', 'INSERT INTO filled VALUES (1)');
   const statement = parse(Buffer.from("LOAD DATA LOCAL INFILE 'f' INTO TABLE filled")) as LoadData;
   const totals = new LoadTotals();
@@ -85,7 +85,7 @@ test('the batches of a file are one statement', async () => {
   assert.deepEqual(await lastChanges(), ['1.1 +1', '2.1 +2', '2.2 +3', '3.1 +4']);
 });
 
-test('rows that foreign keys change belong to the statement', async () => {
+test('foreign key cascades have the number of the statement that caused them', async () => {
   await run('CREATE TABLE parent (id INT PRIMARY KEY)');
   await run('CREATE TABLE child (id INT PRIMARY KEY, p INT, FOREIGN KEY (p) REFERENCES parent (id) ON DELETE CASCADE)');
   await run('INSERT INTO parent VALUES (1)', 'INSERT INTO child VALUES (11, 1), (12, 1)');
