@@ -31,8 +31,8 @@ async function bearsTrouble(endpoint: string): Promise<void> {
   try {
     const open = (): Promise<BackupTarget> => openTarget(realEnv, urlOf(way.endpoint, 'troubled'));
     await targetContract['small files are kept and listed'](open);
-    await targetContract['large files are there once they are whole'](open);
-    await targetContract['files grow, whoever writes them'](open);
+    await targetContract['a large file becomes visible only when it is complete'](open);
+    await targetContract['a file can be extended, also by another writer'](open);
   } finally {
     await way.close();
   }
