@@ -25,8 +25,9 @@ test('a link to a file outside the package is reported', () => {
   assert.ok(brokenLinks(root, ['README.md']).includes('README.md: docs/mysql.md'));
 });
 
-test('the README links to every page of the manual', () => {
-  const readme = readFileSync(join(root, 'README.md'), 'utf8');
-  const missing = packedFiles().filter((path) => /^docs\/.*\.md$/.test(path) && !readme.includes(`(${path})`));
+test('the index links to every other page of the manual', () => {
+  const index = readFileSync(join(root, 'docs', 'README.md'), 'utf8');
+  const pages = readdirSync(join(root, 'docs')).filter((name) => name.endsWith('.md') && name !== 'README.md');
+  const missing = pages.filter((name) => !index.includes(`(${name})`));
   assert.deepEqual(missing, []);
 });
