@@ -14,7 +14,8 @@ import {
 } from '../../../engine/index.ts';
 import { compileWatched, currentWatch } from '../../execution/executor/compile-plan.ts';
 import type { OperatorFactory } from '../../execution/executor/execution-context.ts';
-import { type PhysicalPlan, type PhysicalScan, physicalChildren } from '../../planning/plan/physical-plan.ts';
+import type { PhysicalPlan, PhysicalScan } from '../../planning/plan/physical-plan.ts';
+import { localScansOf, typesOf } from '../plan-properties.ts';
 import type { TableView } from '../storage/table-view.ts';
 import { Unfit } from './form.ts';
 import { KernelState } from './kernel.ts';
@@ -26,7 +27,6 @@ import { HeldMemory, isOutOfMemory } from './pipeline/held-memory.ts';
 import { batchesOf, decodeRows } from './pipeline/operator-rows.ts';
 import { operatorStream } from './pipeline/operator-stream.ts';
 import { numberRows, RowsSink } from './row-writer.ts';
-import { typesOf } from './source.ts';
 import { spilledGroups } from './spill/spilled-groups.ts';
 import { drive } from './stream.ts';
 
@@ -47,7 +47,8 @@ export interface FusedParts {
 }
 
 export function compileFused(plan: PhysicalPlan, parts: FusedParts): OperatorFactory {
-  for (const scan of collectScans(plan)) parts.viewOf(scan);
+  // The views are taken before the query starts, all at one timestamp.
+  for (const scan of localScansOf(plan)) parts.viewOf(scan);
   const others = new WeakMap<PhysicalPlan, OperatorFactory>();
   const factoryOf = (part: PhysicalPlan): OperatorFactory => {
     const known = others.get(part) ?? compileWatched(watch, () => parts.factoryOf(part));
@@ -57,16 +58,6 @@ export function compileFused(plan: PhysicalPlan, parts: FusedParts): OperatorFac
   const watch = currentWatch();
   const whole = (): OperatorFactory => compileWatched(watch, parts.whole);
   return (context) => new FusedQuery(plan, { ...parts, factoryOf, watch, context }, whole);
-}
-
-/**
- * Returns the scans whose views must be taken before the query starts, all at one timestamp. Scans below an exchange
- * read other nodes' replicas.
- */
-function collectScans(plan: PhysicalPlan): readonly PhysicalScan[] {
-  if (plan.kind === 'exchange') return [];
-  if (plan.kind === 'scan') return plan.isColumnar === true ? [plan] : [];
-  return physicalChildren(plan).flatMap(collectScans);
 }
 
 /** The output buffer of one call of a loop is not charged to the statement, and may not grow beyond this. */

@@ -12,6 +12,7 @@ import {
 } from '../../../engine/index.ts';
 import { sameExpression } from '../../planning/plan/expressions.ts';
 import type { PhysicalHashJoin } from '../../planning/plan/physical-plan.ts';
+import { typesOf } from '../plan-properties.ts';
 import { formOf, NO_PLACE, Unfit, ValueList } from './form.ts';
 import { JoinKey } from './groups/join-keys.ts';
 import { type JoinIndex, JoinTable } from './join-table.ts';
@@ -19,7 +20,6 @@ import type { KernelWriter } from './kernel.ts';
 import type { KeyHash } from './key-hash.ts';
 import { type ColumnShape, shapeOf } from './number-rows.ts';
 import { RowsSink } from './row-writer.ts';
-import { typesOf } from './source.ts';
 import type { SpillTarget } from './spill/spilled-rows.ts';
 import { newScope, type Sink, type Step } from './stream.ts';
 import { type Columns, isNull, NULL_TERM, type Term, TermWriter } from './term.ts';

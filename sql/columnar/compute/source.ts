@@ -4,14 +4,7 @@
  */
 
 import { lowerBound } from '../../../base/index.ts';
-import {
-  type ColumnInfo,
-  type DateTime,
-  type Datum,
-  type FieldType,
-  type TimeZone,
-  timestampFromUtc,
-} from '../../../engine/index.ts';
+import { type ColumnInfo, type DateTime, type Datum, type TimeZone, timestampFromUtc } from '../../../engine/index.ts';
 import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import { fromNumber, type NumberForm, numberFormOf, toNumber } from '../storage/number-form.ts';
 import type { NumbersSummary } from '../storage/part-summary.ts';
@@ -265,8 +258,4 @@ function handlesIn(block: BlockView): Float64Array {
   const handles = new Float64Array(block.length);
   for (let place = 0; place < handles.length; place++) handles[place] = block.handles(place) as number;
   return handles;
-}
-
-export function typesOf(plan: { readonly columns: readonly { readonly type: FieldType }[] }): readonly FieldType[] {
-  return plan.columns.map(({ type }) => type);
 }

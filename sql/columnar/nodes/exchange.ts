@@ -7,19 +7,14 @@ import type { NodeCalls } from '../../offload/helper.ts';
 import { pack, unpack } from '../../offload/packing.ts';
 import { PART_ROWS, type PartStart } from '../../offload/parts.ts';
 import type { PortableQuery, Task, TaskResult } from '../../offload/task.ts';
-import { type PhysicalExchange, type PhysicalPlan, physicalChildren } from '../../planning/plan/physical-plan.ts';
+import type { PhysicalExchange } from '../../planning/plan/physical-plan.ts';
+import { localScansOf } from '../plan-properties.ts';
 import { type Arrow, decodeBatch } from './arrow-batch.ts';
 
 /** `own` is the index of the node that runs this operator, or undefined on the gateway's side. */
 export function compileExchange(plan: PhysicalExchange, nodes: NodeCalls, own: number | undefined): OperatorFactory {
-  const tables = [...new Set(tablesOf(plan.child))];
+  const tables = [...new Set(localScansOf(plan.child).map(({ table }) => table.id))];
   return (context) => new Exchange(plan, tables, { nodes, own }, context);
-}
-
-/** Returns the tables that the fragment reads itself. Tables below another exchange belong to other fragments. */
-function tablesOf(plan: PhysicalPlan): readonly number[] {
-  if (plan.kind === 'exchange') return [];
-  return plan.kind === 'scan' ? [plan.table.id] : physicalChildren(plan).flatMap(tablesOf);
 }
 
 interface Place {

@@ -7,11 +7,11 @@ import { type OperatorStatistics, OperatorWatch } from '../../execution/executor
 import type { Task, TaskResult } from '../../offload/task.ts';
 import { TaskRun, type TaskRunOptions } from '../../offload/task-run.ts';
 import type { PhysicalPlan, PhysicalScan } from '../../planning/plan/physical-plan.ts';
-import { typesOf } from '../compute/source.ts';
+import type { Split } from '../exchange-planner.ts';
+import { typesOf } from '../plan-properties.ts';
 import type { TableView } from '../storage/table-view.ts';
 import { columnarCompiler, type LoopSizes } from '../worker/plan-compiler.ts';
 import { scannedTables, type ViewOf } from '../worker/scanned-tables.ts';
-import type { Split } from './division.ts';
 import { collectRows, type SentBatch, SentRows } from './sent-rows.ts';
 import { columnIdAt, hashedView, morselView, type Share, type Stripes, stripedView } from './split-view.ts';
 

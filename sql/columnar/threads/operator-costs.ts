@@ -1,6 +1,7 @@
 /** Rough times of the columnar operators in nanoseconds, from which a query decides whether more threads pay. */
 
 import type { PhysicalPlan, PhysicalScan } from '../../planning/plan/physical-plan.ts';
+import { rowsOf } from '../plan-properties.ts';
 
 const SCANNED_ROW = 3;
 const SCANNED_TEXT = 10;
@@ -19,13 +20,6 @@ const SENT_TEXT = 1000;
 export const SPLIT_ROW = 3.5;
 /** Sending a plan to the threads, and compiling it there. */
 export const START = 2_000_000;
-
-/** The estimated number of rows that the plan returns. */
-export function rowsOf(plan: PhysicalPlan): number {
-  // The estimates of these operators do not include the conditions of a scan below them.
-  if (plan.kind === 'project' || plan.kind === 'sort' || plan.kind === 'window') return rowsOf(plan.child);
-  return plan.kind === 'scan' ? (plan.passingRows ?? plan.estimatedRows) : plan.estimatedRows;
-}
 
 export function scanCost({ columns, conditions }: PhysicalScan, tableRows: number): number {
   const readsText = conditions.length > 0 && columns.some(({ type }) => type.class === 'string');

@@ -1,25 +1,28 @@
-/** Decides at which operators a query uses several threads, and how the threads' results are combined. */
+/** Plans the exchanges between threads, and decides at which operators threads pay. Costs are elapsed nanoseconds. */
 
-import { splitAggregation } from '../../planning/optimizer/partial-aggregation.ts';
+import type { Expression } from '../../../engine/index.ts';
 import {
-  type PhysicalAggregate,
+  type PhysicalExchange,
   type PhysicalPlan,
+  type PhysicalScan,
   type PhysicalTopN,
   physicalChildren,
 } from '../../planning/plan/physical-plan.ts';
-import { columnOf } from '../compute/pipeline/key-filter.ts';
-import { FAR_SIDE } from '../nodes/distribute.ts';
-import { type Circumstances, Division, type Fragment, fastest, isMovable } from './division.ts';
-import { operatorCost, START, scanCost, sendingCost } from './operator-costs.ts';
+import type { PlanOf } from '../compute/pipeline/fusable.ts';
+import { ExchangePlanner, type Fragment, isDeterministic, type ParallelPlan } from '../exchange-planner.ts';
+import { columnOf, expressionsOf, rowsOf } from '../plan-properties.ts';
+import { operatorCost, SPLIT_ROW, START, scanCost, sendingCost } from './operator-costs.ts';
 
-export interface ParallelPlan {
-  readonly fragment: Fragment;
-  /** Returns the plan that computes the operator's result from the rows of all threads. */
-  combine(rows: PhysicalPlan): PhysicalPlan;
-  readonly time: number;
-}
-
-export interface PlannerOptions extends Omit<Circumstances, 'timeOf'> {
+/** What the planning needs to know about the data and the running statement. */
+export interface PlannerOptions {
+  readonly threads: number;
+  tableRows(scan: PhysicalScan): number;
+  /** Returns an upper bound of the number of distinct values in a column, or 0 if it cannot be split by a hash. */
+  valuesIn(scan: PhysicalScan, column: number): number;
+  /** Returns whether the zone maps of a column that can be split assign most blocks to one thread. */
+  isClustered(scan: PhysicalScan, column: number): boolean;
+  /** Returns whether the expression can neither warn nor fail, so that several threads may repeat it. */
+  isQuiet(expression: Expression): boolean;
   /** Uses threads wherever that is possible, whether it pays or not. */
   readonly isEager: boolean;
   limitOf(plan: PhysicalTopN): { readonly count: number; readonly offset: number };
@@ -27,15 +30,32 @@ export interface PlannerOptions extends Omit<Circumstances, 'timeOf'> {
 
 /** Threads are used only if they are expected to take at most this share of the time. */
 const WORTHWHILE = 0.85;
+/** A hash of fewer values than this would give the threads unequal shares. */
+const FEWEST_VALUES = 256;
+/** Splitting by a column with few values is slower in proportion to this, because its largest values dominate. */
+const SKEW = 10;
+/** The share of extra time for the blocks that belong to several threads. */
+const STRIPE_ENDS = 0.15;
+/** Statistics can underestimate the distinct values of skewed strings a hundredfold. At least this share is assumed. */
+const LEAST_DISTINCT_SHARE = 0.25;
+/** These operators return the same rows in every thread. A group's values, for example, may depend on the order. */
+const REPEATED: ReadonlySet<PhysicalPlan['kind']> = new Set(['scan', 'filter', 'project', 'hash-join']);
+const NO_ROWS: PhysicalPlan = { kind: 'values', columns: [], estimatedRows: 0, rows: [] };
 
-export class ParallelPlanner {
+/** Returns a node without an input, whose rows come from another thread. */
+export function placeholder({ columns, estimatedRows }: PhysicalPlan): PhysicalExchange {
+  return { kind: 'exchange', columns, estimatedRows, child: { kind: 'values', columns, estimatedRows, rows: [] } };
+}
+
+export class ParallelPlanner extends ExchangePlanner {
+  protected readonly partitionsDistinctValues = true;
+  readonly #broadcasts = new WeakMap<PhysicalPlan, Fragment>();
   readonly #options: PlannerOptions;
-  readonly #division: Division;
   readonly #choices = new WeakMap<PhysicalPlan, { readonly plan: ParallelPlan | undefined; readonly time: number }>();
 
   constructor(options: PlannerOptions) {
+    super();
     this.#options = options;
-    this.#division = new Division({ ...options, timeOf: (plan) => this.#choose(plan).time });
   }
 
   /** Returns undefined if the top operator should run in one thread. Its inputs may still use several. */
@@ -47,9 +67,9 @@ export class ParallelPlanner {
     let choice = this.#choices.get(plan);
     if (choice !== undefined) return choice;
     const serial = this.#serialTime(plan);
-    const best = readsAllInput(plan) && isMovable(plan) ? fastest(this.#waysToRun(plan)) : undefined;
+    const best = readsAllInput(plan) ? this.parallelize(plan) : undefined;
     // The margin is part of the time, because the alternative may use threads further down.
-    const time = (best?.time ?? Number.POSITIVE_INFINITY) / WORTHWHILE;
+    const time = (best?.cost ?? Number.POSITIVE_INFINITY) / WORTHWHILE;
     const pays = best !== undefined && (this.#options.isEager || time < serial);
     choice = pays ? { plan: best, time } : { plan: undefined, time: serial };
     this.#choices.set(plan, choice);
@@ -62,67 +82,103 @@ export class ParallelPlanner {
     if (plan.kind === 'exchange') return 0;
     return physicalChildren(plan).reduce(
       (sum, child) => sum + this.#choose(child).time,
-      operatorCost(this.#division.withLikelyGroups(plan)),
+      operatorCost(this.#withLikelyGroups(plan)),
     );
   }
 
-  #waysToRun(plan: PhysicalPlan): readonly (ParallelPlan | undefined)[] {
-    const complete = this.#way(this.#division.divide(plan), 1, (rows) => rows);
-    if (plan.kind === 'top-n') return [this.#topN(plan)];
-    if (plan.kind === 'aggregate') return [complete, this.#partialGroups(plan)];
-    if (plan.kind !== 'distinct') return [complete];
-    const partial = this.#division.over(plan, [this.#division.divide(plan.child)]);
-    return [complete, this.#way(partial, this.#options.threads, (child) => ({ ...plan, child }))];
+  protected supports(plan: PhysicalPlan): boolean {
+    if (plan.kind === 'filter') return plan.isConstant !== true;
+    return plan.kind === 'aggregate' ? plan.isOrdered !== true : plan.kind !== 'loop-join';
   }
 
-  /** `copies` says how many times the fragment's estimated rows the threads return together. */
-  #way(fragment: Fragment | undefined, copies: number, combine: ParallelPlan['combine']): ParallelPlan | undefined {
-    if (fragment === undefined) return undefined;
-    const sending = sendingCost(this.#division.withLikelyGroups(fragment.plan)) * copies;
-    return { fragment, combine, time: START + fragment.time + sending };
+  protected costOf(plan: PhysicalPlan, inputs: readonly Fragment[]): number {
+    // All threads build the hash table of a join whose right side is broadcast.
+    const isRepeated = plan.kind === 'hash-join' && inputs[1]!.role !== 'partitioned';
+    const repeated = isRepeated ? operatorCost({ ...plan, left: NO_ROWS }) : 0;
+    return repeated + (operatorCost(this.#withLikelyGroups(plan)) - repeated) / this.#options.threads;
   }
 
-  /** Each thread returns its own first rows. */
-  #topN(plan: PhysicalTopN): ParallelPlan | undefined {
-    const { limitOf, isQuiet, threads } = this.#options;
+  protected gatherCost({ plan, original }: Fragment, isPartial: boolean): number {
+    const sending = sendingCost(this.#withLikelyGroups(plan));
+    // Most groups occur in every thread, and once more when they are merged.
+    const merging = original.kind === 'aggregate' ? operatorCost({ ...original, child: plan }) : 0;
+    return START + (isPartial ? (sending + merging) * this.#options.threads : sending);
+  }
+
+  protected localLimit(plan: PlanOf<'top-n' | 'limit'>): PhysicalPlan | undefined {
+    const { limitOf, isQuiet } = this.#options;
+    // The sort keys are computed again when the threads' rows are merged.
+    if (plan.kind === 'limit' || !plan.items.every(({ expression }) => isQuiet(expression))) return undefined;
     const { count, offset } = limitOf(plan);
     if (plan.found === 'all' || !Number.isSafeInteger(count + offset)) return undefined;
-    // The sort keys are computed again when the threads' rows are merged.
-    if (!plan.items.every(({ expression }) => isQuiet(expression))) return undefined;
-    const first: PhysicalTopN = {
+    return {
       ...{ ...plan, offset: undefined, found: undefined },
       count: { kind: 'constant', value: count + offset, type: plan.count.type },
       estimatedRows: Math.min(count + offset, plan.child.estimatedRows),
     };
-    const fragment = this.#division.over(first, [this.#division.divide(plan.child)], plan);
-    return this.#way(fragment, threads, (child) => ({ ...plan, child }));
   }
 
-  /**
-   * Each thread aggregates its own rows, and the groups are merged. For DISTINCT aggregates, the rows are divided by
-   * their argument, so that no two threads see the same value.
-   */
-  #partialGroups(plan: PhysicalAggregate): ParallelPlan | undefined {
-    const distinct = plan.aggregates.filter(({ descriptor }) => descriptor.distinct);
-    const [by, ...others] = new Set(distinct.map(({ descriptor }) => columnOf(descriptor.args[0])));
-    if (others.length > 0 || (distinct.length > 0 && by === undefined)) return undefined;
-    const phases = splitAggregation(plan, { ...FAR_SIDE, hasOwnValues: true });
-    if (phases === undefined) return undefined;
-    const partial: PhysicalAggregate = {
-      ...{ ...plan, columns: phases.columns, countedTable: undefined },
-      aggregates: phases.aggregates.map((descriptor) => ({ uid: -1, descriptor })),
+  /** Broadcasting the probe side would leave every thread with all the probes. */
+  protected broadcast(plan: PhysicalPlan, side: 'left' | 'right'): Fragment | undefined {
+    if (side === 'left') return undefined;
+    if (!this.#broadcasts.has(plan)) this.#broadcasts.set(plan, this.#replicate(plan));
+    return this.#broadcasts.get(plan);
+  }
+
+  /** Every thread repeats a subplan of scans, filters and joins. Any other subplan is computed once beforehand. */
+  #replicate(plan: PhysicalPlan): Fragment {
+    const { isQuiet, tableRows } = this.#options;
+    if (
+      !(REPEATED.has(plan.kind) && this.supports(plan) && isDeterministic(plan) && expressionsOf(plan)!.every(isQuiet))
+    ) {
+      const cost = this.#choose(plan).time + sendingCost(plan);
+      return { plan: placeholder(plan), original: plan, role: 'input', children: [], cost };
+    }
+    const children = physicalChildren(plan).map((child) => this.#replicate(child));
+    const own = plan.kind === 'scan' ? scanCost(plan, tableRows(plan)) : operatorCost(plan);
+    return {
+      plan,
+      original: plan,
+      role: 'replicated',
+      children,
+      cost: children.reduce((sum, { cost }) => sum + cost, own),
     };
-    const { threads } = this.#options;
-    const way = this.#way(
-      this.#division.over(partial, [this.#division.divide(plan.child, by)], plan),
-      threads,
-      (rows) => ({
-        ...phases.final(rows),
-        countedTable: undefined,
-      }),
-    );
-    // Most groups occur in every thread, and once more when they are merged.
-    return way && { ...way, time: way.time + operatorCost({ ...plan, child: partial }) * threads };
+  }
+
+  /** Returns the plan with a cautious estimate of its groups. Sending many more than expected would be very slow. */
+  #withLikelyGroups<Plan extends PhysicalPlan>(plan: Plan): Plan {
+    if (plan.kind !== 'aggregate' && plan.kind !== 'distinct') return plan;
+    const { child } = plan;
+    const keys = plan.kind === 'distinct' ? child.columns.keys() : plan.groupBy.flatMap((key) => columnOf(key) ?? []);
+    const strings = [...keys].filter((key) => child.columns[key]!.type.class === 'string');
+    const most = Math.min(rowsOf(child), Math.max(0, ...strings.map((key) => this.#valuesBelow(child, key))));
+    return { ...plan, estimatedRows: Math.max(plan.estimatedRows, most * LEAST_DISTINCT_SHARE) };
+  }
+
+  /** Returns an upper bound of the distinct values in a column that comes from a scan, and otherwise 0. */
+  #valuesBelow(plan: PhysicalPlan, column: number | undefined): number {
+    if (column === undefined) return 0;
+    if (plan.kind === 'scan') return plan.isColumnar === true ? this.#options.valuesIn(plan, column) : 0;
+    if (plan.kind === 'filter') return this.#valuesBelow(plan.child, column);
+    if (plan.kind === 'project') return this.#valuesBelow(plan.child, columnOf(plan.expressions[column]));
+    if (plan.kind !== 'hash-join') return 0;
+    const width = plan.left.columns.length;
+    return column < width ? this.#valuesBelow(plan.left, column) : this.#valuesBelow(plan.right, column - width);
+  }
+
+  protected partitionScan(original: PhysicalScan, by: number | undefined): Fragment | undefined {
+    const { threads, tableRows, valuesIn, isClustered } = this.#options;
+    const rows = tableRows(original);
+    const scan = { plan: original, original, role: 'partitioned', children: [] } as const;
+    const time = scanCost(original, rows) / threads;
+    if (by === undefined) return { ...scan, split: { kind: 'morsels' }, cost: time };
+    const values = valuesIn(original, by);
+    if (values < Math.min(FEWEST_VALUES, rows) || values === 0) return undefined;
+    // Unless zone maps decide, every thread repeats the scan's filters, and then tests the rows that are left.
+    const splitting = isClustered(original, by)
+      ? time * STRIPE_ENDS
+      : time * (threads - 1) + rowsOf(original) * SPLIT_ROW * (1 + SKEW / Math.log2(values + 1));
+    return { ...scan, split: { kind: 'key', column: by }, cost: time + splitting };
   }
 }
 

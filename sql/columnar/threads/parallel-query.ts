@@ -12,15 +12,15 @@ import { isQuiet } from '../compute/fixed.ts';
 import { Unfit } from '../compute/form.ts';
 import type { Parallelism, ParallelRun } from '../compute/pipeline/attempt.ts';
 import { isOutOfMemory } from '../compute/pipeline/held-memory.ts';
-import { typesOf } from '../compute/source.ts';
+import { type FragmentNode, nodesOf, type ParallelPlan } from '../exchange-planner.ts';
 import { POLL_MS } from '../limits.ts';
+import { typesOf } from '../plan-properties.ts';
 import { sharedMemory } from '../storage/segments/part-cache.ts';
 import type { ReplicaView } from '../storage/table-view.ts';
 import type { LoopSizes } from '../worker/plan-compiler.ts';
 import { scannedTables, type ViewOf } from '../worker/scanned-tables.ts';
-import { type FragmentNode, nodesOf, placeholder } from './division.ts';
 import { type FragmentData, type FragmentWork, runShare, type ShareResult } from './fragment-run.ts';
-import { type ParallelPlan, ParallelPlanner } from './parallel-plan.ts';
+import { ParallelPlanner, placeholder } from './parallel-plan.ts';
 import { bytesOf, collectRows, type SentBatch, SentRows } from './sent-rows.ts';
 import { columnIdAt, type Stripes, stripesOf, valuesIn } from './split-view.ts';
 import { type TableRead, ThreadEnded, type ThreadPool } from './thread-pool.ts';
@@ -220,7 +220,7 @@ function addStatistics(watch: OperatorWatch, nodes: readonly FragmentNode[], res
     Object.assign(total, worst, { loops, rows, firstMs, totalMs, threads: results.length });
     if (at === nodes.length - 1) continue;
     total.loops += worst.loops;
-    total.rows += role === 'whole' ? worst.rows : shares.reduce((sum, share) => sum + share.rows, 0);
+    total.rows += role === 'replicated' ? worst.rows : shares.reduce((sum, share) => sum + share.rows, 0);
     total.firstMs += Math.min(...shares.map((share) => share.firstMs));
     total.totalMs += Math.max(...shares.map((share) => share.totalMs));
   }

@@ -1,11 +1,12 @@
 /** The pipelines of hash aggregation. */
 
+import { columnOf } from '../../plan-properties.ts';
 import { Groups } from '../group-step.ts';
 import { type Stream, streamOf } from '../stream.ts';
 import { columnsIn } from '../wanted-columns.ts';
 import type { Demand, PipelineBuilder } from './builder.ts';
 import type { PlanOf } from './fusable.ts';
-import { columnOf, filtersBelow, withProbes } from './key-filter.ts';
+import { filtersBelow, withProbes } from './key-filter.ts';
 
 /**
  * A filter on group keys also applies to the aggregation's input (semi-join reduction). That saves most of the work of

@@ -2,6 +2,7 @@
 
 import { compileExpression, type Expression } from '../../../../engine/index.ts';
 import { type PhysicalPlan, physicalChildren } from '../../../planning/plan/physical-plan.ts';
+import { expressionsOf } from '../../plan-properties.ts';
 import { isKnownAggregate } from '../group-step.ts';
 import { isKnownWindowFunction } from '../window/functions.ts';
 
@@ -33,41 +34,23 @@ export function isFused(plan: PhysicalPlan): plan is FusedPlan {
 }
 
 function isSupported(plan: PhysicalPlan): boolean {
+  if (expressionsOf(plan)?.every(isPlain) !== true) return false;
   switch (plan.kind) {
-    case 'scan':
-      return plan.isColumnar === true && plan.conditions.every(isPlain);
-    case 'filter':
-      return plan.conditions.every(isPlain);
-    case 'project':
-      return plan.expressions.every(isPlain);
-    case 'hash-join':
-      return [...plan.leftKeys, ...plan.rightKeys, ...plan.conditions].every(isPlain);
     case 'aggregate':
-      return (
-        plan.isOrdered !== true &&
-        plan.groupBy.every(isPlain) &&
-        plan.aggregates.every(({ descriptor }) => isKnownAggregate(descriptor) && descriptor.args.every(isPlain))
-      );
+      return plan.isOrdered !== true && plan.aggregates.every(({ descriptor }) => isKnownAggregate(descriptor));
     case 'loop-join':
-      return plan.type !== 'null-aware-anti' && plan.conditions.every(isPlain);
-    case 'expand':
-      return plan.groups.every(isPlain);
+      return plan.type !== 'null-aware-anti';
     case 'window':
       return isFusedWindow(plan);
-    case 'sort':
-      return plan.items.every(({ expression }) => isPlain(expression));
     case 'top-n':
-      return plan.found !== 'all' && plan.items.every(({ expression }) => isPlain(expression));
     case 'limit':
       return plan.found !== 'all';
-    case 'distinct':
-      return true;
     case 'set-operation':
       return plan.operator === 'union' || !plan.all;
     case 'cte-scan':
       return plan.plan !== undefined;
     default:
-      return false;
+      return true;
   }
 }
 
@@ -76,8 +59,8 @@ function isFusedWindow({ partitionBy, orderBy, frame, calls }: PlanOf<'window'>)
   return (
     frame?.start.kind !== 'range' &&
     frame?.end.kind !== 'range' &&
-    keys.every((key) => key.type.class !== 'json' && isPlain(key)) &&
-    calls.every(({ descriptor }) => isKnownWindowFunction(descriptor) && descriptor.args.every(isPlain))
+    keys.every((key) => key.type.class !== 'json') &&
+    calls.every(({ descriptor }) => isKnownWindowFunction(descriptor))
   );
 }
 

@@ -13,6 +13,7 @@ import {
   type MemoryTracker,
   withNullable,
 } from '../../../../engine/index.ts';
+import { columnOf } from '../../plan-properties.ts';
 import { NO_PLACE, Unfit } from '../form.ts';
 import { averagesOf } from '../groups/exact-results.ts';
 import type { ColumnShape } from '../number-rows.ts';
@@ -26,7 +27,7 @@ import { type ComputedColumn, columnsOfRows, rowsOfColumns, withActualBounds } f
 import type { Demand, PipelineBuilder } from './builder.ts';
 import { isFused, type PlanOf } from './fusable.ts';
 import { columnExpression, groupRows } from './grouping.ts';
-import { columnOf, filtersBelow, filtersPast } from './key-filter.ts';
+import { filtersBelow, filtersPast } from './key-filter.ts';
 import { unionOf } from './union-source.ts';
 
 /** The output is the input's columns, the keys, and the number of the set. */

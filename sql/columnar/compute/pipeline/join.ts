@@ -7,6 +7,7 @@ import {
   type PhysicalPlan,
   physicalChildren,
 } from '../../../planning/plan/physical-plan.ts';
+import { columnOf } from '../../plan-properties.ts';
 import { bloomFilterOf } from '../bloom-filter.ts';
 import { JoinBuild, withoutDuplicateKeys } from '../join-step.ts';
 import { isMarkedJoin, MarkedJoin } from '../marked-join.ts';
@@ -17,7 +18,7 @@ import { NO_ROWS, type Stream, withStep } from '../stream.ts';
 import { columnsIn, wantedOfJoin, withColumnsIn } from '../wanted-columns.ts';
 import { type BufferedStream, buffered } from './buffered-stream.ts';
 import type { Demand, PipelineBuilder } from './builder.ts';
-import { columnOf, filtersBelow, filtersPast, type JoinKeys, type KeyFilter, withProbes } from './key-filter.ts';
+import { filtersBelow, filtersPast, type JoinKeys, type KeyFilter, withProbes } from './key-filter.ts';
 
 export async function hashJoinStream(
   builder: PipelineBuilder,

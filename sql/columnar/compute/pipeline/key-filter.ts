@@ -30,10 +30,6 @@ export interface KeyFilter {
   readonly columns: readonly (number | undefined)[];
 }
 
-export function columnOf(expression: Expression | undefined): number | undefined {
-  return expression?.kind === 'column' ? expression.index : undefined;
-}
-
 /** Translates filters to an operator's input. `source` returns the input column that an output column repeats. */
 export function filtersBelow(
   filters: readonly KeyFilter[],

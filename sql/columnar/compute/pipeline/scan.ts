@@ -1,6 +1,7 @@
 /** The pipelines of scans, filters and projections. */
 
 import type { ColumnInfo, EvaluationContext, Expression } from '../../../../engine/index.ts';
+import { columnOf } from '../../plan-properties.ts';
 import type { TableView } from '../../storage/table-view.ts';
 import { type Bound, type ColumnPredicate, columnAt, columnPredicatesOf } from '../column-predicates.ts';
 import { isQuiet } from '../fixed.ts';
@@ -11,7 +12,7 @@ import { columnsIn, withColumnsIn } from '../wanted-columns.ts';
 import { ZoneMapFilter } from '../zone-map-filter.ts';
 import type { Cutoff, Demand, PipelineBuilder } from './builder.ts';
 import type { PlanOf } from './fusable.ts';
-import { columnOf, filtersBelow, filtersPast } from './key-filter.ts';
+import { filtersBelow, filtersPast } from './key-filter.ts';
 
 export function scanStream({ run, evaluation }: PipelineBuilder, plan: PlanOf<'scan'>, demand: Demand): Stream {
   const { conditions } = plan;

@@ -1,7 +1,7 @@
 /** The pipelines of UNION, INTERSECT, EXCEPT and DISTINCT. Duplicates are removed by grouping on all columns. */
 
 import { bigintType, withNullable } from '../../../../engine/index.ts';
-import { typesOf } from '../source.ts';
+import { typesOf } from '../../plan-properties.ts';
 import { type Stream, streamOf, withStep } from '../stream.ts';
 import type { Term } from '../term.ts';
 import { allOf } from '../wanted-columns.ts';

@@ -2,7 +2,8 @@
 
 import { defined } from '../../../../base/index.ts';
 import { Spool } from '../../../../engine/index.ts';
-import { type ComputedRows, typesOf } from '../source.ts';
+import { typesOf } from '../../plan-properties.ts';
+import type { ComputedRows } from '../source.ts';
 import { type Stream, streamOf } from '../stream.ts';
 import { Attempt } from './attempt.ts';
 import type { PipelineBuilder } from './builder.ts';

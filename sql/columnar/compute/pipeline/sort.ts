@@ -1,6 +1,7 @@
 /** The pipelines of ORDER BY and LIMIT. */
 
 import { compileLimit } from '../../../execution/executor/compile-plan.ts';
+import { columnOf } from '../../plan-properties.ts';
 import { isQuiet } from '../fixed.ts';
 import type { NumberRows } from '../number-rows.ts';
 import { copyValues } from '../own-values.ts';
@@ -16,7 +17,7 @@ import { allOf, keptColumns, withColumnsIn } from '../wanted-columns.ts';
 import { outputOf, storedStream } from './buffers.ts';
 import type { Cutoff, Demand, PipelineBuilder } from './builder.ts';
 import type { PlanOf } from './fusable.ts';
-import { columnOf, filtersPast } from './key-filter.ts';
+import { filtersPast } from './key-filter.ts';
 
 /** The memory that the sort needs for each row, beside the row itself. */
 const ORDER_BYTES = 20;

@@ -1,6 +1,7 @@
 /** The pipelines of window functions. The input arrives sorted by partition, and then by the window's order. */
 
 import type { Expression } from '../../../../engine/index.ts';
+import { columnOf } from '../../plan-properties.ts';
 import { numberRows, RowsSink } from '../row-writer.ts';
 import { isLazy, NO_ROWS, newScope, type Sink, type Stream } from '../stream.ts';
 import { TermWriter } from '../term.ts';
@@ -10,7 +11,7 @@ import { dependsOnPeers, rowArgumentsOf, windowColumn } from '../window/function
 import { type ComputedColumn, columnsOfRows, rowsOfColumns, storedStream } from './buffers.ts';
 import type { Demand, PipelineBuilder } from './builder.ts';
 import type { PlanOf } from './fusable.ts';
-import { columnOf, filtersBelow, filtersPast } from './key-filter.ts';
+import { filtersBelow, filtersPast } from './key-filter.ts';
 
 /** The memory for each row's partition, peers and frame, and for the scratch arrays of one function. */
 const RANGE_BYTES = 40;

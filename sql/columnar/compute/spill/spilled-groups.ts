@@ -13,6 +13,7 @@ import {
   type Operator,
 } from '../../../../engine/index.ts';
 import type { PhysicalAggregate } from '../../../planning/plan/physical-plan.ts';
+import { typesOf } from '../../plan-properties.ts';
 import { Groups } from '../group-step.ts';
 import { fallbackReasonOf } from '../pipeline/attempt.ts';
 import type { PipelineBuilder } from '../pipeline/builder.ts';
@@ -21,7 +22,6 @@ import { aggregationOf, columnExpression } from '../pipeline/grouping.ts';
 import { HeldMemory } from '../pipeline/held-memory.ts';
 import { BatchReader, batchesOf, decodeRows } from '../pipeline/operator-rows.ts';
 import { RowsSink } from '../row-writer.ts';
-import { typesOf } from '../source.ts';
 import { newScope } from '../stream.ts';
 import { TermWriter } from '../term.ts';
 import { columnsIn } from '../wanted-columns.ts';
