@@ -12,6 +12,7 @@ export {
 export { replaceUnmappedCodes } from './charset/unmapped-codes.ts';
 export { shownBytes, validPrefixBytes } from './charset/valid-prefix.ts';
 export { trimEndSpaces } from './charset/weighted-order.ts';
+export { decodeBatch, encodeBatch } from './encoding/batch-codec.ts';
 export { decimalBinarySize, decodeDecimalBinary, encodeDecimalBinary } from './encoding/decimal-binary.ts';
 export { FixedWidthPairs } from './encoding/fixed-width-pairs.ts';
 export {

@@ -1,6 +1,6 @@
 /**
- * Serializes batches for spilling to disk. Only the process that wrote them reads them, so the format uses native byte
- * order and has no version.
+ * Serializes batches for spill files, query threads and columnar nodes. Only the build that wrote them reads them, so
+ * the format has no version. It uses native byte order, which is little-endian wherever columnar replicas run.
  *
  * The layout is `u32 rows ‖ u32 columns ‖ columns`. A column is a list of sections (`u32 length ‖ 4 unused bytes ‖
  * contents`, padded to a multiple of eight bytes), and its first section names its encoding. Values round-trip exactly,
@@ -69,12 +69,16 @@ class SectionReader {
   #at = HEADER;
 
   constructor(bytes: Uint8Array) {
-    this.#bytes = bytes.byteOffset % 8 === 0 ? bytes : bytes.slice();
+    this.#bytes = bytes.byteOffset % 8 === 0 ? bytes : new Uint8Array(bytes);
     this.#view = new DataView(this.#bytes.buffer, this.#bytes.byteOffset, this.#bytes.byteLength);
   }
 
   get rows(): number {
     return this.#view.getUint32(0, true);
+  }
+
+  get columns(): number {
+    return this.#view.getUint32(4, true);
   }
 
   section(): Buffer {
@@ -102,6 +106,7 @@ function wholeWords(bytes: number): number {
 export function encodeBatch(batch: Batch): Uint8Array {
   const writer = new SectionWriter();
   for (const { type, values } of batch.columns) {
+    assert(values.length === batch.length, 'each column of a batch has one value for each row');
     if (values.every((value) => value === null)) writer.form(NULLS);
     else encodeColumn(type, values, writer);
   }
@@ -111,6 +116,7 @@ export function encodeBatch(batch: Batch): Uint8Array {
 /** `types` must be the column types of the encoded batch. */
 export function decodeBatch(bytes: Uint8Array, types: readonly FieldType[]): Batch {
   const reader = new SectionReader(bytes);
+  assert(reader.columns === types.length, 'an encoded batch has the expected columns');
   const length = reader.rows;
   return { length, columns: types.map((type) => plainVector(type, decodeColumn(reader, length))) };
 }
@@ -208,15 +214,15 @@ function encodeIntegers(values: readonly (number | bigint | null)[], writer: Sec
 
 function decodeNumbers(reader: SectionReader, form: number): Datum[] {
   const nulls = reader.section();
-  const result =
+  const result: Datum[] =
     form === INTEGERS ? decodeIntegers(reader) : listOf(form === INT32 ? reader.int32() : reader.float64());
   for (let i = 0; i < nulls.length; i++) if (nulls[i] === 1) result[i] = null;
   return result;
 }
 
 /** `Array.from` would use an iterator and take ten times as long. */
-function listOf(numbers: Int32Array | Float64Array): Datum[] {
-  const list = new Array<Datum>(numbers.length);
+function listOf(numbers: Int32Array | Float64Array): number[] {
+  const list = new Array<number>(numbers.length);
   for (let i = 0; i < numbers.length; i++) list[i] = numbers[i]!;
   return list;
 }
@@ -305,7 +311,7 @@ function encodeDecimals(values: readonly (Decimal | null)[], writer: SectionWrit
     return;
   }
   writer.section(scales);
-  writer.section(Float64Array.from(values, (value) => (value === null ? 0 : Number(value.coefficient))));
+  writer.section(new Float64Array(values.map((value) => (value === null ? 0 : Number(value.coefficient)))));
 }
 
 function decodeDecimals(reader: SectionReader, isLong: boolean): Datum[] {
@@ -317,22 +323,22 @@ function decodeDecimals(reader: SectionReader, isLong: boolean): Datum[] {
     });
   }
   const scales = reader.section();
-  return Array.from(reader.float64(), (coefficient, i) =>
+  return listOf(reader.float64()).map((coefficient, i) =>
     scales[i] === NULL_SCALE ? null : new Decimal(coefficient, scales[i]!),
   );
 }
 
 function encodeDateTimes(values: readonly (DateTime | null)[], writer: SectionWriter): void {
   writer.form(DATE_TIMES);
-  writer.section(Int32Array.from(values, (value) => value?.date ?? -1));
-  writer.section(Int32Array.from(values, (value) => value?.repeatSeconds ?? 0));
-  writer.section(Float64Array.from(values, (value) => value?.micros ?? 0));
+  writer.section(new Int32Array(values.map((value) => value?.date ?? -1)));
+  writer.section(new Int32Array(values.map((value) => value?.repeatSeconds ?? 0)));
+  writer.section(new Float64Array(values.map((value) => value?.micros ?? 0)));
 }
 
 function decodeDateTimes(reader: SectionReader): Datum[] {
   const dates = reader.int32();
   const repeatSeconds = reader.int32();
-  return Array.from(reader.float64(), (micros, i) =>
+  return listOf(reader.float64()).map((micros, i) =>
     dates[i] === -1 ? null : new DateTime(dates[i]!, micros, repeatSeconds[i]),
   );
 }

@@ -44,7 +44,7 @@ export interface HostedReplicas {
   /** Returns the distributed form of a plan. */
   distribute(plan: PreparedPlan, nodes: number): PreparedPlan;
   /** Returns the sink for a plan fragment's rows. */
-  partRows(part: QueryPart, nodes: number, window: RowsWindow, run: StatementRun): Promise<RowsSink<Batch>>;
+  partRows(plan: PreparedPlan, part: QueryPart, nodes: number, window: RowsWindow, run: StatementRun): RowsSink<Batch>;
 }
 
 /** What it takes to run parts of a statement on other threads. */
@@ -128,7 +128,7 @@ class HelperStatement {
     try {
       const rows =
         part !== undefined && copies !== undefined
-          ? await copies.partRows(part, nodes, window, run)
+          ? copies.partRows(plan, part, nodes, window, run)
           : new RowsOut(window, task.rowFormat, query.columns, results);
       if (query.isAnalyzed) {
         await rows.take(treeBatch(await analyzeQuery(plan, run, compile)));

@@ -1,7 +1,7 @@
 /** The exchange operator. It runs a plan fragment on all columnar nodes and returns their rows in arrival order. */
 
 import { reportIfBug } from '../../../base/index.ts';
-import type { Batch, FieldType, Operator } from '../../../engine/index.ts';
+import { type Batch, decodeBatch, type FieldType, type Operator } from '../../../engine/index.ts';
 import type { ExecutionContext, OperatorFactory } from '../../execution/executor/execution-context.ts';
 import type { NodeCalls } from '../../offload/helper.ts';
 import { pack, unpack } from '../../offload/packing.ts';
@@ -9,7 +9,6 @@ import { PART_ROWS, type PartStart } from '../../offload/parts.ts';
 import type { PortableQuery, Task, TaskResult } from '../../offload/task.ts';
 import type { PhysicalExchange } from '../../planning/plan/physical-plan.ts';
 import { localScansOf } from '../plan-properties.ts';
-import { type Arrow, decodeBatch } from './arrow-batch.ts';
 
 /** `own` is the index of the node that runs this operator, or undefined on the gateway's side. */
 export function compileExchange(plan: PhysicalExchange, nodes: NodeCalls, own: number | undefined): OperatorFactory {
@@ -37,7 +36,6 @@ class Exchange implements Operator {
   readonly #tables: readonly number[];
   readonly #place: Place;
   readonly #context: ExecutionContext;
-  #arrow: Arrow | undefined;
   /** The fragments that have not finished. */
   readonly #open = new Set<number>();
   /** Holds at most one message for each open fragment. */
@@ -53,9 +51,8 @@ class Exchange implements Operator {
     this.#context = context;
   }
 
-  async open(): Promise<void> {
+  open(): void {
     this.close();
-    this.#arrow = await import('apache-arrow');
     const { nodes } = this.#place;
     const query = this.#packed();
     const ts = nodes.task.columnsAt!;
@@ -116,7 +113,7 @@ class Exchange implements Operator {
         const { part, message } = next;
         if (message[0] === PART_ROWS) {
           this.#ask(part);
-          return decodeBatch(this.#arrow!, message.subarray(1), this.output);
+          return decodeBatch(message.subarray(1), this.output);
         }
         this.#open.delete(part);
         this.#keep(unpack<TaskResult>(message.subarray(1)));

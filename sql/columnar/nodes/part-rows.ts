@@ -7,14 +7,16 @@ import {
   type Batch,
   type CompiledExpression,
   compileExpression,
-  type Datum,
   type EvaluationContext,
+  encodeBatch,
+  type FieldType,
+  gatherBatch,
+  RowStore,
 } from '../../../engine/index.ts';
 import { PART_ROWS } from '../../offload/parts.ts';
 import type { RowsSink, RowsWindow } from '../../offload/rows-window.ts';
 import type { QueryPart } from '../../offload/task.ts';
 import { shardOfValue } from '../shard.ts';
-import { type Arrow, encodeBatch } from './arrow-batch.ts';
 
 /** A message is sent once it has this many rows or this many values. */
 const MESSAGE_ROWS = 4096;
@@ -23,21 +25,20 @@ const MESSAGE_VALUES = 65_536;
 const MARK = Buffer.of(PART_ROWS);
 
 export class PartRows implements RowsSink<Batch> {
-  readonly #arrow: Arrow;
   readonly #window: RowsWindow;
   readonly #evaluation: EvaluationContext;
   readonly #nodes: number;
   readonly #key: CompiledExpression | undefined;
   readonly #asker: number | undefined;
-  #held: Batch | undefined;
+  readonly #held: RowStore;
 
   constructor(
-    arrow: Arrow,
+    types: readonly FieldType[],
     window: RowsWindow,
     { key, asker }: QueryPart,
     { evaluation, nodes }: { readonly evaluation: EvaluationContext; readonly nodes: number },
   ) {
-    this.#arrow = arrow;
+    this.#held = new RowStore(types);
     this.#window = window;
     this.#evaluation = evaluation;
     this.#nodes = nodes;
@@ -46,10 +47,8 @@ export class PartRows implements RowsSink<Batch> {
   }
 
   async take(batch: Batch): Promise<void> {
-    const wanted = this.#wantedOf(batch);
-    if (wanted.length === 0) return;
-    this.#hold(wanted);
-    const { length, columns } = this.#held!;
+    this.#held.append(this.#wantedOf(batch));
+    const { length, columns } = this.#held;
     if (length < MESSAGE_ROWS && length * columns.length < MESSAGE_VALUES) return;
     this.flush();
     await this.#window.untilRoom();
@@ -62,28 +61,13 @@ export class PartRows implements RowsSink<Batch> {
     for (let row = 0; row < batch.length; row++) {
       if (shardOfValue(keys[row]!, this.#nodes) === this.#asker) places.push(row);
     }
-    if (places.length === batch.length) return batch;
-    const columns = batch.columns.map((column) => ({ ...column, values: places.map((row) => column.values[row]!) }));
-    return { length: places.length, columns };
-  }
-
-  #hold(batch: Batch): void {
-    const held = this.#held;
-    if (held === undefined) {
-      this.#held = batch;
-      return;
-    }
-    const columns = held.columns.map((column, at) => {
-      const values: Datum[] = column.values.concat(batch.columns[at]!.values);
-      return { ...column, values };
-    });
-    this.#held = { length: held.length + batch.length, columns };
+    return places.length === batch.length ? batch : gatherBatch(batch, places);
   }
 
   flush(): void {
     const held = this.#held;
-    this.#held = undefined;
-    if (held === undefined) return;
-    this.#window.send('values', held.length, Buffer.concat([MARK, encodeBatch(this.#arrow, held)]));
+    if (held.length === 0) return;
+    this.#window.send('values', held.length, Buffer.concat([MARK, encodeBatch(held.view())]));
+    held.clear();
   }
 }

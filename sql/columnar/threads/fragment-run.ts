@@ -12,7 +12,7 @@ import { typesOf } from '../plan-properties.ts';
 import type { TableView } from '../storage/table-view.ts';
 import { columnarCompiler, type LoopSizes } from '../worker/plan-compiler.ts';
 import { scannedTables, type ViewOf } from '../worker/scanned-tables.ts';
-import { collectRows, type SentBatch, SentRows } from './sent-rows.ts';
+import { collectRows, receivedRows, type SentBatch } from './sent-rows.ts';
 import { columnIdAt, hashedView, morselView, type Share, type Stripes, stripedView } from './split-view.ts';
 
 /** What all threads of a fragment run. It is packed for the other threads. */
@@ -91,7 +91,7 @@ export async function runShare(
   const compiler = columnarCompiler({
     ...sizes,
     viewOf: splitViews(work, data, share, scannedTables(viewAt, task.columnsAt!)),
-    exchange: (plan) => () => new SentRows(typesOf(plan), data.inputs.get(nodes.indexOf(plan))!),
+    exchange: (plan) => () => receivedRows(typesOf(plan), data.inputs.get(nodes.indexOf(plan))!),
   });
   const watch = isWatched ? new OperatorWatch(() => env.clock.monotonicMs()) : undefined;
   const prepared = { plan: nodes.at(-1)!, initial: [], slotCount: task.parameters.length };

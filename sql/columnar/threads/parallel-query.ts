@@ -21,7 +21,7 @@ import type { LoopSizes } from '../worker/plan-compiler.ts';
 import { scannedTables, type ViewOf } from '../worker/scanned-tables.ts';
 import { type FragmentData, type FragmentWork, runShare, type ShareResult } from './fragment-run.ts';
 import { ParallelPlanner, placeholder } from './parallel-plan.ts';
-import { bytesOf, collectRows, type SentBatch, SentRows } from './sent-rows.ts';
+import { collectRows, receivedRows, type SentBatch } from './sent-rows.ts';
 import { columnIdAt, type Stripes, stripesOf, valuesIn } from './split-view.ts';
 import { type TableRead, ThreadEnded, type ThreadPool } from './thread-pool.ts';
 
@@ -54,7 +54,7 @@ export class ParallelQuery implements Parallelism {
   /** Compiles the placeholder for gathered rows. Returns undefined for any other plan. */
   compileGathered(plan: PhysicalPlan): OperatorFactory | undefined {
     const batches = this.#gathered.get(plan);
-    return batches && (() => new SentRows(typesOf(plan), batches));
+    return batches && (() => receivedRows(typesOf(plan), batches));
   }
 
   async run(plan: PhysicalPlan, run: ParallelRun): Promise<PhysicalPlan | undefined> {
@@ -114,7 +114,7 @@ export class ParallelQuery implements Parallelism {
     for (const { effects } of results) reportWarnings(effects, context.evaluation);
     if (watch !== undefined) addStatistics(watch, nodes, results);
     const batches = results.flatMap(({ rows }) => rows);
-    memory.consume(batches.reduce((sum, batch) => sum + bytesOf(batch), 0));
+    memory.consume(batches.reduce((sum, batch) => sum + batch.bytes.length, 0));
     const count = batches.reduce((sum, { length }) => sum + length, 0);
     const rows = placeholder({ ...fragment.plan, estimatedRows: count });
     this.#gathered.set(rows, batches);

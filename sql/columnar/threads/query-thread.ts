@@ -9,7 +9,6 @@ import { type CacheBudget, PartCache } from '../storage/segments/part-cache.ts';
 import type { LoopSizes } from '../worker/plan-compiler.ts';
 import { VALUE_CODEC } from '../worker/replica.ts';
 import { type FragmentData, type FragmentWork, runShare, type ShareResult } from './fragment-run.ts';
-import { buffersOf } from './sent-rows.ts';
 import type { Share } from './split-view.ts';
 
 /** How often an idle thread gives back cache memory that other threads need. */
@@ -57,7 +56,10 @@ export function runQueryThread(env: Env, { port, data: settings }: ThreadStart):
       const memory = new MemoryAccount(work.memoryBytes, { host: env.host, files });
       const options = { env, memory, sizes, viewAt: (id: TableId) => views.get(id), isInterrupted: () => false };
       const result = await runShare(work, data, share, options);
-      send({ kind: 'done', result }, buffersOf(result.rows));
+      send(
+        { kind: 'done', result },
+        result.rows.map(({ bytes }) => bytes.buffer as ArrayBuffer),
+      );
     } catch (error) {
       send({ kind: 'failed', failure: packFailure(error) });
     }

@@ -14,6 +14,7 @@ import type { StatementRun } from '../../session/state/statement-run.ts';
 import { distribute } from '../nodes/distribute.ts';
 import { compileExchange } from '../nodes/exchange.ts';
 import { PartRows } from '../nodes/part-rows.ts';
+import { typesOf } from '../plan-properties.ts';
 import type { ReplicaView } from '../storage/table-view.ts';
 import { ParallelQuery } from '../threads/parallel-query.ts';
 import { ThreadPool, type ThreadPoolOptions } from '../threads/thread-pool.ts';
@@ -64,13 +65,14 @@ export class ReplicaStore implements HostedReplicas {
     return distribute(plan, nodes);
   }
 
-  async partRows(
+  partRows(
+    { plan }: PreparedPlan,
     part: QueryPart,
     nodes: number,
     window: RowsWindow,
-    { evaluation }: StatementRun,
-  ): Promise<RowsSink<Batch>> {
-    return new PartRows(await import('apache-arrow'), window, part, { evaluation, nodes });
+    run: StatementRun,
+  ): RowsSink<Batch> {
+    return new PartRows(typesOf(plan), window, part, { evaluation: run.evaluation, nodes });
   }
 
   /** Returns undefined if no replica of the table can serve this timestamp. */

@@ -1,5 +1,6 @@
 /** Conversions between the batches of ordinary operators and the rows of numbers that generated loops use. */
 
+import { defined } from '../../../../base/index.ts';
 import type { Batch, Datum, FieldType, MemoryTracker, Operator } from '../../../../engine/index.ts';
 import { boxOf, type Form, formOf, hasEncoding, NO_PLACE, unboxTo, ValueList } from '../form.ts';
 import { type ColumnShape, type NumberColumn, NumberRows } from '../number-rows.ts';
@@ -84,22 +85,25 @@ export async function* batchesOf(source: Operator): AsyncGenerator<Batch, void> 
   }
 }
 
-/** An operator that returns the batches once. */
+/** An operator that returns the batches of `read`, which it calls whenever it is opened. */
 export class BatchReader implements Operator {
   readonly output: readonly FieldType[];
-  readonly #batches: Iterator<Batch>;
+  readonly #read: () => Iterator<Batch>;
+  #batches: Iterator<Batch> | undefined;
   readonly #onClose: (() => void) | undefined;
 
-  constructor(types: readonly FieldType[], batches: Iterator<Batch>, onClose?: () => void) {
+  constructor(types: readonly FieldType[], read: () => Iterator<Batch>, onClose?: () => void) {
     this.output = types;
-    this.#batches = batches;
+    this.#read = read;
     this.#onClose = onClose;
   }
 
-  open(): void {}
+  open(): void {
+    this.#batches = this.#read();
+  }
 
   next(): Batch | null {
-    return this.#batches.next().value ?? null;
+    return defined(this.#batches, 'the operator is open').next().value ?? null;
   }
 
   close(): void {

@@ -30,7 +30,7 @@ export async function sharedStream(builder: PipelineBuilder, plan: PlanOf<'cte-s
     attempt.commit();
     await attempt.closeSpillFile();
     const types = typesOf(plan);
-    const batches = decodeRows(rows, types, statement.batchRows);
+    const batches = () => decodeRows(rows, types, statement.batchRows);
     const spool = new Spool(new BatchReader(types, batches, () => attempt.memory.release()), context.evaluation);
     context.spools.set(plan.definition, spool);
     spooled.set(spool, rows);

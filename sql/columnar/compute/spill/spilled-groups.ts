@@ -121,7 +121,7 @@ async function* groupsOf(
   function* batches(): Generator<Batch> {
     for (const block of rows.blocks()) yield* decodeRows(block, types, batchRows);
   }
-  const input: Operator = new BatchReader(types, batches());
+  const input: Operator = new BatchReader(types, batches);
   const aggregates = plan.aggregates.map(({ descriptor }) => compileAggregate(descriptor));
   yield* batchesOf(new HashAggregation(input, plan.groupBy.map(compileExpression), aggregates, evaluation));
 }
