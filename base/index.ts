@@ -76,14 +76,13 @@ export { loadInstalled, programDirectory } from './env/real/installed-package.ts
 export { realEnv } from './env/real/real-env.ts';
 export { realOutsideFiles } from './env/real/real-outside-files.ts';
 export { backgroundProcesses, connectToParent, realProcesses } from './env/real/real-processes.ts';
-export { realThreads } from './env/real/real-threads.ts';
+export { realThreads, startThread, threadStart } from './env/real/real-threads.ts';
 export { runtime } from './env/real/runtime.ts';
-export { threadStart, threadsOf } from './env/real/shared-threads.ts';
 export { acceptTlsByRelay } from './env/real/tls-relay.ts';
 export { listenOnSocket } from './env/real/unix-socket.ts';
 export { wallClock } from './env/real/wall-clock.ts';
 export { SeededRandom } from './env/seeded-random.ts';
-export type { Thread, ThreadPort, ThreadStart, Threads } from './env/threads.ts';
+export type { Thread, ThreadStart } from './env/threads.ts';
 export { type SpanOptions, TRACE_PARENT_BYTES, type Tracer, traceParentOf } from './env/trace.ts';
 export { unavailableInBrowser } from './env/unavailable.ts';
 export { messageOf } from './error-message.ts';

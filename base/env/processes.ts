@@ -34,11 +34,14 @@ export interface Processes {
   start(script: string, heapMegabytes: number, ...scriptArguments: readonly string[]): ChildProcess;
 }
 
+/** The number of interrupts that a child remembers. */
+export const INTERRUPTED_SLOTS = 1024;
+
 /** The child's end of the link to its parent. */
 export interface ParentLink {
   readonly connection: Connection;
   /**
-   * Returns whether the parent has interrupted this job. Interrupts are kept in 1024 slots, indexed by the job number.
+   * Returns whether the parent has interrupted this job. Interrupts are kept in slots, indexed by the job number.
    */
   isInterrupted(work: number): boolean;
 }

@@ -3,21 +3,20 @@
  * cloning, except for a SharedArrayBuffer, which both threads then refer to.
  */
 
+import type { ProcessEnding } from './processes.ts';
+
 export interface ThreadPort {
   /** The buffers in `moved` are transferred instead of copied, and become empty in this thread. */
   send(message: unknown, moved?: readonly ArrayBuffer[]): void;
   onMessage(listener: (message: unknown) => void): void;
+  /** Ends the link. On the side that started the thread, it also kills the thread. */
+  close(): void;
+  onClose(listener: () => void): void;
 }
 
 export interface Thread extends ThreadPort {
-  kill(): void;
-  /** Resolves when the thread has exited, with the error that ended it, if any. */
-  readonly ending: Promise<string | undefined>;
-}
-
-export interface Threads {
-  /** Starts a thread that does not keep the process alive. It receives `data` in its `ThreadStart`. */
-  start(data: unknown): Thread;
+  /** Resolves when the thread has exited. */
+  readonly ending: Promise<ProcessEnding>;
 }
 
 /** A thread's link to the thread that started it. */

@@ -294,30 +294,20 @@ export class ColumnarReplicas implements ColumnarStatus {
 
   #running(): HelperHost {
     if (this.#host !== undefined) return this.#host;
-    const {
-      processes,
-      script,
-      heapMegabytes,
-      copiesMegabytes,
-      temporaryDirectory,
-      directory: kept,
-      shard,
-    } = this.#settings;
-    const directory = `${temporaryDirectory}/columnar-${++this.#processes}`;
-    const process = processes.start(
-      script,
-      heapMegabytes,
-      directory,
+    const { copiesMegabytes, temporaryDirectory, directory: kept, shard } = this.#settings;
+    const moreArguments = [
       String(copiesMegabytes),
       kept ?? (this.#settings.isInMemory === true ? IN_MEMORY : ''),
       shard === undefined ? '' : shardText(shard),
       String(this.#settings.threads ?? 0),
-    );
-    void process.ending.then(() => {
-      this.#env.disk.remove(directory).catch(reportIfBug);
+    ];
+    const start = {
+      ...this.#settings,
+      directory: `${temporaryDirectory}/columnar-${++this.#processes}`,
+      moreArguments,
+    };
+    const host = new HelperHost(this.#env, start, new ReadProxy(this.#env), (_, queries, error) => {
       void this.#removeOldFiles();
-    });
-    const host = new HelperHost(this.#env, process, new ReadProxy(this.#env), (_, queries, error) => {
       for (const query of queries) query.end(new ColumnsUnavailable(error.message));
       // A process that was stopped on purpose may exit after its successor has taken over the replicas.
       if (this.#host !== host) return;

@@ -8,6 +8,8 @@ import {
   type Env,
   isPromise,
   type ProcessEnding,
+  type Processes,
+  reportIfBug,
   type TimerHandle,
   type ValueOrPromise,
 } from '../../base/index.ts';
@@ -15,7 +17,7 @@ import { type SqlError, sqlErrors } from '../../engine/index.ts';
 import { packFailure } from './failure.ts';
 import type { HostedQuery, QueryHost } from './hosted-query.ts';
 import { MAX_UNANSWERED_PROBES, POLL_MS, PROBE_MS, STOPPING_MS } from './limits.ts';
-import { type Frame, Link } from './link.ts';
+import { type Frame, Link, u32 } from './link.ts';
 import type { ReadProxy } from './read-proxy.ts';
 
 const MAX_NUMBER = 2 ** 32 - 1;
@@ -23,10 +25,19 @@ const MAX_NUMBER = 2 ** 32 - 1;
 /** Called when the process has exited, with the queries that were running in it and the error for them. */
 export type HostEnding = (host: HelperHost, queries: readonly HostedQuery[], error: SqlError) => void;
 
+export interface HelperStart {
+  readonly processes: Processes;
+  readonly script: string;
+  readonly heapMegabytes: number;
+  /** The helper's own directory for spill files. It is the script's first argument. */
+  readonly directory: string;
+  readonly moreArguments?: readonly string[];
+}
+
 export class HelperHost implements QueryHost {
   readonly #env: Env;
   readonly #process: ChildProcess;
-  readonly #desk: ReadProxy;
+  readonly #readProxy: ReadProxy;
   readonly #link: Link;
   readonly #queries = new Map<number, HostedQuery>();
   readonly #numbers = new Map<HostedQuery, number>();
@@ -53,10 +64,15 @@ export class HelperHost implements QueryHost {
   /** Receives the responses to `copy` frames. */
   onCopied: ((copy: number, body: Buffer) => void) | undefined;
 
-  constructor(env: Env, process: ChildProcess, desk: ReadProxy, onEnd: HostEnding) {
+  /** Starts the helper. */
+  constructor(env: Env, start: HelperStart, readProxy: ReadProxy, onEnd: HostEnding) {
+    const { processes, script, heapMegabytes, directory, moreArguments = [] } = start;
+    const process = processes.start(script, heapMegabytes, directory, ...moreArguments);
+    // A dead helper cannot remove its spill files. If this removal fails too, the server removes them at its next start.
+    void process.ending.then(() => env.disk.remove(directory).catch(reportIfBug));
     this.#env = env;
     this.#process = process;
-    this.#desk = desk;
+    this.#readProxy = readProxy;
     this.#onEnd = onEnd;
     this.idleSinceMs = env.clock.monotonicMs();
     this.#link = new Link(process.connection, (frame) => this.#receive(frame));
@@ -112,7 +128,7 @@ export class HelperHost implements QueryHost {
       this.#link.send(kind, number, u32(call), bytes);
     };
     const refuse = (error: unknown): void => send('refusal', packFailure(error));
-    this.#desk.take(() => {
+    this.#readProxy.take(() => {
       if (query.isOver) return;
       try {
         const bytes = work();
@@ -218,10 +234,4 @@ export class HelperHost implements QueryHost {
 function explain({ code, signal, lastWords }: ProcessEnding): SqlError {
   if (/heap out of memory|Array buffer allocation failed/i.test(lastWords)) return sqlErrors.outOfResources();
   return sqlErrors.helperEnded(signal === undefined ? `ended with code ${code ?? 'none'}` : `was ended by ${signal}`);
-}
-
-function u32(value: number): Buffer {
-  const bytes = Buffer.allocUnsafe(4);
-  bytes.writeUInt32LE(value);
-  return bytes;
 }

@@ -3,7 +3,7 @@
  * when they die, and stop when idle.
  */
 
-import { type Env, PeriodicTask, type Processes, reportIfBug } from '../../base/index.ts';
+import { type Env, PeriodicTask, type Processes } from '../../base/index.ts';
 import type { SqlError } from '../../engine/index.ts';
 import { HelperHost } from './helper-host.ts';
 import type { HostedQuery } from './hosted-query.ts';
@@ -31,7 +31,7 @@ export interface HelperSettings {
 export class HelperPool {
   readonly #env: Env;
   readonly #settings: HelperSettings;
-  readonly #desk: ReadProxy;
+  readonly #readProxy: ReadProxy;
   readonly #hosts = new Set<HelperHost>();
   /** The helper with the large heap. It may have exited. */
   #shared: HelperHost | undefined;
@@ -43,10 +43,10 @@ export class HelperPool {
   /** The number of helpers that exited unexpectedly. */
   deaths = 0;
 
-  constructor(env: Env, settings: HelperSettings, desk: ReadProxy) {
+  constructor(env: Env, settings: HelperSettings, readProxy: ReadProxy) {
     this.#env = env;
     this.#settings = settings;
-    this.#desk = desk;
+    this.#readProxy = readProxy;
   }
 
   /** Returns a helper for a new query. `isAlone` asks for exclusive use, because the query would block others. */
@@ -84,11 +84,8 @@ export class HelperPool {
   #start(heapMegabytes: number): HelperHost {
     const { processes, script, temporaryDirectory } = this.#settings;
     const directory = `${temporaryDirectory}/helper-${++this.#started}`;
-    const process = processes.start(script, heapMegabytes, directory);
-    // A dead helper cannot remove its spill files. If this removal fails too, the server removes them at its next
-    // start.
-    void process.ending.then(() => this.#env.disk.remove(directory).catch(reportIfBug));
-    const host = new HelperHost(this.#env, process, this.#desk, (...ending) => this.#ended(...ending));
+    const start = { processes, script, heapMegabytes, directory };
+    const host = new HelperHost(this.#env, start, this.#readProxy, (...ending) => this.#ended(...ending));
     this.#hosts.add(host);
     if (this.#idle === undefined) {
       const { timers } = this.#env;

@@ -21,7 +21,7 @@ import type { PreparedPlan } from '../planning/binder/prepare-query.ts';
 import type { StatementRun } from '../session/state/statement-run.ts';
 import { MemoryAccount } from '../statement/memory-account.ts';
 import { packFailure, unpackFailure } from './failure.ts';
-import { type Frame, Link } from './link.ts';
+import { type Frame, Link, u32 } from './link.ts';
 import { pack, unpack } from './packing.ts';
 import type { PartCall } from './parts.ts';
 import { RowsOut } from './rows-out.ts';
@@ -214,12 +214,6 @@ export class Helper {
       release?.();
     });
   }
-}
-
-function u32(value: number): Buffer {
-  const bytes = Buffer.allocUnsafe(4);
-  bytes.writeUInt32LE(value);
-  return bytes;
 }
 
 async function drain(source: Operator, rows: RowsSink<Batch>, run: StatementRun): Promise<void> {

@@ -125,3 +125,9 @@ export class Link {
     this.#receive({ kind, statement: frame.readUInt32LE(8), body: frame.subarray(HEADER_BYTES) });
   }
 }
+
+export function u32(value: number): Buffer {
+  const bytes = Buffer.allocUnsafe(4);
+  bytes.writeUInt32LE(value);
+  return bytes;
+}

@@ -5,6 +5,7 @@ import type { SelectPlan } from '../execution/executor/select-plan.ts';
 import type { ResultWriter } from '../protocol/mysql/session-port.ts';
 import type { RunningSession, StatementRun } from '../session/state/statement-run.ts';
 import type { QueryHost } from './hosted-query.ts';
+import { u32 } from './link.ts';
 import { pack } from './packing.ts';
 import type { PartSource } from './parts.ts';
 import { packedQuery } from './portable-query.ts';
@@ -41,9 +42,7 @@ export function relayOf(
     session: imageOf(session),
     ...columns,
   };
-  const size = Buffer.allocUnsafe(4);
-  size.writeUInt32LE(query.length);
-  const body = [size, query, pack(task)];
+  const body = [u32(query.length), query, pack(task)];
   const deadlineMs = oneRowDeadlineMs(plan, session);
   const output = plan.columns.map((column) => column.type);
   return (host, reader, nodes) =>

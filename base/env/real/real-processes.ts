@@ -10,9 +10,15 @@
 import { spawn } from 'node:child_process';
 import { connect, Socket } from 'node:net';
 import { Worker } from 'node:worker_threads';
-import type { ChildProcess, ParentLink, ProcessEnding, Processes } from '../processes.ts';
+import {
+  type ChildProcess,
+  INTERRUPTED_SLOTS,
+  type ParentLink,
+  type ProcessEnding,
+  type Processes,
+} from '../processes.ts';
 import { wrapSocket } from './real-network.ts';
-import { connectToStarter } from './real-threads.ts';
+import { connectionOver, threadStart } from './real-threads.ts';
 import { runtime } from './runtime.ts';
 
 /** File descriptor numbers in the child. */
@@ -23,7 +29,6 @@ const LIFELINE = 4;
 const PROBE = 0;
 
 const MAX_LAST_WORDS = 4096;
-const INTERRUPTED_SLOTS = 1024;
 /** Sizes V8's pool of compiler and GC threads to the number of cores minus one, instead of four. */
 const THREADS_BY_CORES = '--v8-pool-size=0';
 /** V8 sizes the young generation by the machine's memory, so for a smaller heap it must be reduced too. */
@@ -108,15 +113,20 @@ lifeline
   });
 `;
 
-/** Called in a child process, or in a worker thread that replaces one. The child exits as soon as its parent does. */
-export function connectToParent(): ParentLink {
-  const starter = connectToStarter();
-  if (starter !== undefined) return starter;
+/** Returns the slots in which the watching thread stores the interrupts. */
+function watchLifeline(): Uint32Array {
   const slots = new Uint32Array(new SharedArrayBuffer(INTERRUPTED_SLOTS * 4));
   const limits = { maxOldGenerationSizeMb: 8, maxYoungGenerationSizeMb: 1 };
   new Worker(WATCH, { eval: true, workerData: slots, resourceLimits: limits }).unref();
+  return slots;
+}
+
+/** Called in a child process, or in a worker thread that replaces one. The child exits as soon as its parent does. */
+export function connectToParent(): ParentLink {
+  const thread = threadStart();
+  const slots = thread === undefined ? watchLifeline() : (thread.data as Uint32Array);
   return {
-    connection: wrapSocket(inheritedSocket(LINK)),
+    connection: thread === undefined ? wrapSocket(inheritedSocket(LINK)) : connectionOver(thread.port),
     isInterrupted: (work) => slots[work % INTERRUPTED_SLOTS] === work,
   };
 }

@@ -4,6 +4,7 @@ import { reportIfBug } from '../../../base/index.ts';
 import { type Batch, decodeBatch, type FieldType, type Operator } from '../../../engine/index.ts';
 import type { ExecutionContext, OperatorFactory } from '../../execution/executor/execution-context.ts';
 import type { NodeCalls } from '../../offload/helper.ts';
+import { u32 } from '../../offload/link.ts';
 import { pack, unpack } from '../../offload/packing.ts';
 import { PART_ROWS, type PartStart } from '../../offload/parts.ts';
 import type { PortableQuery, Task, TaskResult } from '../../offload/task.ts';
@@ -80,9 +81,7 @@ class Exchange implements Operator {
       spread: { nodes: nodes.nodes, part: { isRepeated: own !== undefined, ...(key && { key, asker: own }) } },
     };
     const packed = pack(query);
-    const size = Buffer.allocUnsafe(4);
-    size.writeUInt32LE(packed.length);
-    return Buffer.concat([size, packed, pack(task)]);
+    return Buffer.concat([u32(packed.length), packed, pack(task)]);
   }
 
   #ask(part: number, first?: PartStart): void {

@@ -4,14 +4,7 @@
  */
 
 import { join } from 'node:path';
-import {
-  type Env,
-  ExpectedError,
-  type TableId,
-  type Thread,
-  type Threads,
-  type TimerHandle,
-} from '../../../base/index.ts';
+import { type Env, ExpectedError, type TableId, type Thread, type TimerHandle } from '../../../base/index.ts';
 import { unpackFailure } from '../../offload/failure.ts';
 import { portableView, type ReadColumns, SentItems } from '../storage/portable-view.ts';
 import { type CacheBudget, releaseCache } from '../storage/segments/part-cache.ts';
@@ -38,7 +31,7 @@ export class ThreadEnded extends ExpectedError {
 
 export interface ThreadPoolOptions {
   readonly env: Pick<Env, 'clock' | 'timers'>;
-  readonly threads: Threads;
+  startThread(settings: ThreadSettings): Thread;
   /** The number of threads that may run queries, including the one that holds the replicas. */
   readonly limit: number;
   readonly budget: CacheBudget;
@@ -62,12 +55,12 @@ export class QueryThread {
   readonly ended: Promise<void>;
   isIdle = false;
 
-  constructor(number: number, { threads, budget, sizes, temporaryDirectory, damaged }: ThreadPoolOptions) {
+  constructor(number: number, { startThread, budget, sizes, temporaryDirectory, damaged }: ThreadPoolOptions) {
     const directory = join(temporaryDirectory, `thread-${number}`);
-    this.#thread = threads.start({ number, budget, sizes, temporaryDirectory: directory } satisfies ThreadSettings);
-    this.ended = this.#thread.ending.then((failure) => {
+    this.#thread = startThread({ number, budget, sizes, temporaryDirectory: directory });
+    this.ended = this.#thread.ending.then(({ lastWords }) => {
       releaseCache(budget, number);
-      this.#finish()?.reject(new ThreadEnded(`a query thread has ended: ${failure ?? 'it was stopped'}`));
+      this.#finish()?.reject(new ThreadEnded(`a query thread has ended: ${lastWords || 'it was stopped'}`));
       this.isIdle = false;
     });
     const ready = new Promise<void>((resolve) => {
@@ -110,7 +103,7 @@ export class QueryThread {
 
   stop(): void {
     this.isIdle = false;
-    this.#thread.kill();
+    this.#thread.close();
   }
 }
 

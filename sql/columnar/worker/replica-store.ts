@@ -24,7 +24,7 @@ import { scannedTables } from './scanned-tables.ts';
 
 export interface BatchSizes extends StorageSizes, LoopSizes {}
 
-export interface Threading extends Pick<ThreadPoolOptions, 'env' | 'threads' | 'limit' | 'temporaryDirectory'> {
+export interface Threading extends Pick<ThreadPoolOptions, 'env' | 'startThread' | 'limit' | 'temporaryDirectory'> {
   /** For tests: uses threads wherever that is possible, and waits for them to start. */
   readonly isEager?: boolean | undefined;
 }

@@ -5,15 +5,17 @@
 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { connectToParent, memoryShares, realEnv, threadStart, threadsOf } from '../../../base/index.ts';
+import { connectToParent, memoryShares, realEnv, startThread, threadStart } from '../../../base/index.ts';
 import { Helper } from '../../offload/helper.ts';
 import { IN_MEMORY } from '../replica-frames.ts';
 import { parseShard } from '../shard.ts';
 import { runQueryThread } from '../threads/query-thread.ts';
 import { defaultThreads } from '../threads/thread-pool.ts';
-import { type BatchSizes, ReplicaStore } from './replica-store.ts';
+import { type BatchSizes, ReplicaStore, type Threading } from './replica-store.ts';
 
 const MEGABYTE = 1 << 20;
+/** The only argument of a query thread, which runs the same script as its helper. */
+const QUERY_THREAD = 'query-thread';
 
 /** The settings of tests. */
 export interface HelperTuning extends BatchSizes {
@@ -24,7 +26,7 @@ export interface HelperTuning extends BatchSizes {
 /** Called once, by a process or thread that a server started, and by the query threads that those start. */
 export function runHelper({ eagerThreads, ...sizes }: HelperTuning = {}): void {
   const start = threadStart();
-  if (start !== undefined) {
+  if (start !== undefined && process.argv[2] === QUERY_THREAD) {
     runQueryThread(realEnv, start);
     return;
   }
@@ -36,7 +38,10 @@ export function runHelper({ eagerThreads, ...sizes }: HelperTuning = {}): void {
     process.argv;
   const { processors, heapLimitBytes } = realEnv.host;
   const limit = eagerThreads ?? (Number(wanted) || defaultThreads(processors));
-  const threads = threadsOf(script, Math.floor(heapLimitBytes / MEGABYTE));
+  const threading: Threading = {
+    ...{ env: realEnv, limit, temporaryDirectory, isEager: eagerThreads !== undefined },
+    startThread: (settings) => startThread(script, Math.floor(heapLimitBytes / MEGABYTE), settings, [QUERY_THREAD]),
+  };
   new Helper({
     env: realEnv,
     connection,
@@ -49,10 +54,7 @@ export function runHelper({ eagerThreads, ...sizes }: HelperTuning = {}): void {
       directory: copiesDirectory === IN_MEMORY ? undefined : copiesDirectory || join(temporaryDirectory, 'segments'),
       isTemporary: copiesDirectory === '',
       shard: parseShard(shard),
-      threading:
-        limit > 1
-          ? { env: realEnv, threads, limit, temporaryDirectory, isEager: eagerThreads !== undefined }
-          : undefined,
+      threading: limit > 1 ? threading : undefined,
       ...sizes,
     }),
   });
