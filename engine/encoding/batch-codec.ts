@@ -30,6 +30,8 @@ const DECIMALS = 6;
 const LONG_DECIMALS = 7;
 const DATE_TIMES = 8;
 const JSONS = 9;
+/** Strings of which some are bytes, because a client sent text that is invalid in its character set. */
+const TEXTS_AND_BYTES = 10;
 
 /** The scale that stands for NULL. */
 const NULL_SCALE = 255;
@@ -124,8 +126,7 @@ export function decodeBatch(bytes: Uint8Array, types: readonly FieldType[]): Bat
 function encodeColumn(type: FieldType, values: readonly Datum[], writer: SectionWriter): void {
   switch (type.class) {
     case 'string':
-      writer.form(TEXTS);
-      encodeTexts(values as readonly (string | null)[], writer);
+      encodeStrings(values, writer);
       break;
     case 'bytes':
       writer.form(BYTES);
@@ -157,6 +158,10 @@ function decodeColumn(reader: SectionReader, length: number): Datum[] {
       return new Array<Datum>(length).fill(null);
     case TEXTS:
       return decodeTexts(reader);
+    case TEXTS_AND_BYTES: {
+      const texts = decodeTexts(reader);
+      return decodeBytes(reader).map((bytes, i) => bytes ?? texts[i]!);
+    }
     case BYTES:
       return decodeBytes(reader);
     case JSONS:
@@ -240,6 +245,16 @@ const TWO_BYTE_CHARACTER = /[^\u0000-\u00ff]/;
 
 /** Longer strings are decoded individually, because in V8 a longer substring keeps its whole parent string alive. */
 const MAX_COPIED_CHARACTERS = 12;
+
+function encodeStrings(values: readonly Datum[], writer: SectionWriter): void {
+  const hasBytes = values.some((value) => value instanceof Uint8Array);
+  writer.form(hasBytes ? TEXTS_AND_BYTES : TEXTS);
+  const texts = hasBytes ? values.map((value) => (value instanceof Uint8Array ? null : value)) : values;
+  encodeTexts(texts as readonly (string | null)[], writer);
+  if (!hasBytes) return;
+  const bytes = values.map((value) => (value instanceof Uint8Array ? value : null));
+  encodeBytes(bytes, writer);
+}
 
 function encodeTexts(values: readonly (string | null)[], writer: SectionWriter): void {
   const lengths = new Int32Array(values.length);
