@@ -3,6 +3,7 @@
  * buffer of numbers.
  */
 
+import { assert } from '../../../base/index.ts';
 import type { MemoryTracker } from '../../../engine/index.ts';
 import type { KernelWriter } from './kernel.ts';
 import { type ColumnShape, NumberRows, shapeOf } from './number-rows.ts';
@@ -30,6 +31,7 @@ export class RowsSink<Rows extends NumberRows = NumberRows> {
 
   rowsFor(shapes: readonly ColumnShape[]): Rows {
     this.#rows ??= this.#make(shapes, this.#memory);
+    assert(this.#rows.shapes.length === shapes.length, 'all loops of a pipeline write the same columns');
     return this.#rows;
   }
 

@@ -3,7 +3,7 @@
  * query computed earlier.
  */
 
-import { lowerBound } from '../../../base/index.ts';
+import { assert, lowerBound } from '../../../base/index.ts';
 import { type ColumnInfo, type DateTime, type Datum, type TimeZone, timestampFromUtc } from '../../../engine/index.ts';
 import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import { fromNumber, type NumberForm, numberFormOf, toNumber } from '../storage/number-form.ts';
@@ -60,6 +60,10 @@ export class RowsSource implements Source {
   readonly #rows: ComputedRows;
 
   constructor(rows: ComputedRows) {
+    assert(
+      rows.columns.every(({ length }) => length >= rows.count),
+      'each column has a value for each row',
+    );
     this.#rows = rows;
   }
 
@@ -140,6 +144,7 @@ export class ColumnSource implements Source {
           yield NO_ROWS;
           continue;
         }
+        assert(rows === undefined || (rows[0]! >= from && rows.at(-1)! < to), 'filters select rows within their range');
         shared ??= this.#arraysOf(block, number);
         yield rows === undefined ? { from, to, rows, ...shared } : { from: 0, to: rows.length, rows, ...shared };
       }

@@ -4,7 +4,7 @@
  * the filters. A pipeline breaker (a join's build side, an aggregation) ends the loop.
  */
 
-import { BatchSizer } from '../../../base/index.ts';
+import { assert, BatchSizer } from '../../../base/index.ts';
 import {
   compileExpression,
   type EvaluationContext,
@@ -134,6 +134,7 @@ export async function* drive(
   for (const loop of watched) loop.begins();
   try {
     for (const { from, to, rows, columns, base, layout } of source.chunks()) {
+      assert(from <= to && to <= (rows?.length ?? to), 'a chunk is a range within its selection vector');
       if (from === to) {
         await pause();
         continue;

@@ -4,10 +4,11 @@
  * timestamp.
  */
 
-import type { ColumnId } from '../../../base/index.ts';
+import { assert, type ColumnId } from '../../../base/index.ts';
 import type { Datum, PackedRows } from '../../../engine/index.ts';
 import { ensureCapacity } from './array-growth.ts';
 import type { Column } from './column.ts';
+import { BLOCK_ROWS } from './limits.ts';
 import { summaryOf } from './part-summary.ts';
 import { Removals } from './removals.ts';
 import { KeyList, NO_ROW } from './row-keys.ts';
@@ -53,9 +54,13 @@ export class OpenBlock {
   /** `values` has an array for each column, in the block's order. Rows of the initial snapshot have no `times`. */
   append(rows: PackedRows, values: readonly (readonly Datum[])[], times?: Float64Array): void {
     const first = this.length;
+    assert(first + rows.count <= BLOCK_ROWS, 'the rows fit into the block');
+    assert(times === undefined || times.length === rows.count, 'each changed row has a time');
     let at = 0;
     for (const column of this.columns.values()) column.append(values[at++]!);
     this.keys.addRows(rows);
+    for (const { length } of this.columns.values())
+      assert(length === this.length, 'each column has one value for each key');
     this.#contents = undefined;
     if (times === undefined) return;
     this.#added = ensureCapacity(this.#added ?? new Float64Array(0), this.length);

@@ -7,7 +7,7 @@
  * timestamp (`resolvedTs`) has passed them. After any error, the table must be discarded.
  */
 
-import { type ColumnId, earlierTs, lowerBound, type Ts } from '../../../base/index.ts';
+import { assert, type ColumnId, earlierTs, lowerBound, type Ts } from '../../../base/index.ts';
 import {
   type ColumnInfo,
   type Datum,
@@ -160,6 +160,7 @@ export class ColumnTable {
 
   /** Loads rows of the initial snapshot, in key order, before any change is applied. */
   load(rows: PackedRows): void {
+    assert(this.#resolvedTs === this.baseTs, 'the snapshot is loaded before any change is applied');
     if (rows.count === 0) return;
     const keys = new KeyList();
     keys.addRows(rows);
@@ -174,6 +175,14 @@ export class ColumnTable {
       from += count;
     }
     this.rows += rows.count;
+    this.#assertRowCount();
+  }
+
+  #assertRowCount(): void {
+    const open = this.#open?.block;
+    let live = open === undefined ? 0 : open.length - open.removals.count;
+    for (const { segment, removals } of this.#sealed) live += segment.length - removals.count;
+    assert(live === this.rows, 'the live rows of the blocks add up to those of the table');
   }
 
   /** Returns the number of rows to append next. */
@@ -225,6 +234,7 @@ export class ColumnTable {
     const { block, visible } = this.#open;
     const sealed = this.#sealedBlock(this.#encode(block), block.removals);
     for (const [id, { part, bytes }] of block.columns) sealed.segment.preload(id, part, bytes);
+    assert(sealed.segment.length === block.length, 'a segment has all rows of the block that was sealed');
     this.#sealed.push(sealed);
     this.#storage.cache.drop(visible);
     this.#open = undefined;
@@ -268,7 +278,15 @@ export class ColumnTable {
     // The last rows of the snapshot stay apart from changed ones, so their keys remain in order.
     if (this.#lastLoaded !== undefined && (this.#open?.block.length ?? 0) >= SEALED_AFTER_LOAD_ROWS) this.#seal();
     this.#lastLoaded = undefined;
-    for (const changes of this.#pending.take(time)) this.#apply(changes);
+    let applied = this.#timeOf(this.#resolvedTs) + 1;
+    for (const changes of this.#pending.take(time)) {
+      if (changes.length === 0) continue;
+      assert(changes[0]!.time >= applied, 'changes are applied in commit order, after the last resolved timestamp');
+      applied = changes.at(-1)!.time;
+      assert(applied <= time, 'no change above the resolved timestamp is applied');
+      this.#apply(changes);
+      this.#assertRowCount();
+    }
     this.#resolvedTs = ts;
   }
 
@@ -377,6 +395,7 @@ export class ColumnTable {
     this.#sealed = this.#sealed.flatMap((block) =>
       block === blocks[0] ? replacement : replaced.has(block) ? [] : block,
     );
+    this.#assertRowCount();
     for (const block of blocks) {
       this.#evict(block);
       this.#storage.retire(block.segment.file);

@@ -102,6 +102,10 @@ export class Column {
     else this.#part = { kind: 'codes', codes: new Int32Array(FIRST_ROWS), dictionary };
   }
 
+  get length(): number {
+    return this.#length;
+  }
+
   get part(): ColumnPart {
     return this.#part;
   }

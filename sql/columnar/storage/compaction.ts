@@ -3,14 +3,14 @@
  * rewritten only a few times however early its block was sealed. A merge holds one decoded column at a time.
  */
 
-import type { ColumnId } from '../../../base/index.ts';
+import { assert, type ColumnId } from '../../../base/index.ts';
 import type { ColumnInfo, Datum } from '../../../engine/index.ts';
 import { Column, valuesIn } from './column.ts';
 import type { Dictionary } from './dictionary.ts';
-import { MAX_DEAD_SHARE, MERGED_BLOCKS, SMALL_SHARE } from './limits.ts';
+import { BLOCK_ROWS, MAX_DEAD_SHARE, MERGED_BLOCKS, SMALL_SHARE } from './limits.ts';
 import { summaryOf } from './part-summary.ts';
 import { forEachRemoval, Removals, visibleRows } from './removals.ts';
-import { KeyList } from './row-keys.ts';
+import { KeyList, NO_ROW } from './row-keys.ts';
 import type { TableStorage } from './saved-table.ts';
 import { type EncodedSegment, type Segment, SegmentWriter } from './segments/segment.ts';
 
@@ -76,11 +76,17 @@ export function mergeBlocks(
   blocks: readonly SealedBlock[],
   { columns, oldest, storage, dictionaryOf }: MergeOptions,
 ): { readonly encoded: EncodedSegment; readonly removals: Removals } | undefined {
+  // 1. Choose the rows to keep. A removed row is dropped only if no reader is older than its removal.
   const sources = blocks
     .map((block) => ({ ...block, kept: visibleRows(block.segment.length, undefined, block.removals.snapshot, oldest) }))
     .filter(({ kept }) => kept.length > 0);
   const length = sources.reduce((sum, { kept }) => sum + kept.length, 0);
+  const needed = blocks.reduce((sum, { segment, removals }) => sum + segment.length - removals.countBy(oldest), 0);
+  assert(length === needed, 'a merge drops exactly the rows that no reader can see');
+  assert(length <= BLOCK_ROWS, 'the merged rows fit into one block');
   if (length === 0) return undefined;
+
+  // 2. Copy the columns.
   const writer = new SegmentWriter(length, storage.values);
   for (const { id, type, originDefault = null } of columns) {
     const column = new Column(type, dictionaryOf(id));
@@ -88,8 +94,11 @@ export function mergeBlocks(
       const part = segment.readOnce(id);
       column.append(part ? valuesIn(part, kept, 0, 0) : new Array<Datum>(kept.length).fill(originDefault));
     }
+    assert(column.length === length, 'a merged column has one value for each kept row');
     writer.addColumn(id, column.part, summaryOf(column.part, column.bytes));
   }
+
+  // 3. Copy the keys, and the times that readers can still tell apart.
   const keys = new KeyList();
   const removals = new Removals();
   const added = new Float64Array(length);
@@ -97,7 +106,7 @@ export function mergeBlocks(
   for (const { segment, removals: before, kept } of sources) {
     const ownKeys = segment.keys();
     const times = segment.lastAdded > oldest ? segment.added() : undefined;
-    const moved = new Int32Array(segment.length);
+    const moved = new Int32Array(segment.length).fill(NO_ROW);
     for (const place of kept) {
       moved[place] = keys.length;
       if (times !== undefined && times[place]! > oldest) added[keys.length] = times[place]!;
@@ -105,9 +114,15 @@ export function mergeBlocks(
       keys.addFrom(ownKeys, place);
     }
     forEachRemoval(before.snapshot, (place, time) => {
-      if (time > oldest) removals.add(moved[place]!, time);
+      if (time <= oldest) return;
+      assert(moved[place] !== NO_ROW, 'a row that a reader can see is kept');
+      removals.add(moved[place]!, time);
     });
   }
+  const live = blocks.reduce((sum, block) => sum + block.segment.length - block.removals.count, 0);
+  assert(length - removals.count === live, 'a merge keeps the number of live rows');
+
+  // 4. Index the keys, which asserts that each has at most one live row.
   writer.addKeys(keys, (place) => !removals.has(place));
   return { encoded: writer.finish(lastAdded > 0 ? added : undefined, lastAdded), removals };
 }

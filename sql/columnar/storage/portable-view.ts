@@ -107,9 +107,10 @@ function portableBlock(
   const columns = new Set([...(same?.columns ?? []), ...read]);
   const ids = contents.columnIds.filter((column) => columns.has(column));
   const isKnown = columns.size === same?.columns?.size;
+  // A thread never looks up keys, so the index need not know which rows are live.
   const segment = isKnown
     ? undefined
-    : encodeContents(contents, ids, codec, columns.has(undefined) ? () => true : undefined);
+    : encodeContents(contents, ids, codec, columns.has(undefined) ? () => false : undefined);
   return [
     { ...common, segment, path: undefined },
     { contents, columns, path: undefined, removed },

@@ -3,6 +3,7 @@
  * them, they are folded into a bitmap.
  */
 
+import { assert } from '../../../base/index.ts';
 import { ensureCapacity } from './array-growth.ts';
 
 /** Later than any time. */
@@ -65,6 +66,10 @@ export function visibleRows(
     rows[count] = place;
     count += ~(hidden[place >>> 3]! >>> (place & 7)) & 1;
   }
+  assert(
+    added !== undefined || time < removed.lastTime || count === length - removed.count,
+    'after the last removal, exactly the live rows are visible',
+  );
   return rows.subarray(0, count);
 }
 
@@ -122,6 +127,7 @@ export class Removals {
 
   /** The row must be live. */
   add(place: number, time: number): void {
+    assert(!this.has(place), 'a row is live when it is removed');
     this.#all = withBit(this.#all, place);
     this.#list(place, time);
     this.count++;

@@ -4,7 +4,7 @@
  */
 
 import { join } from 'node:path';
-import { type Env, ExpectedError, type TableId, type Thread, type TimerHandle } from '../../../base/index.ts';
+import { assert, type Env, ExpectedError, type TableId, type Thread, type TimerHandle } from '../../../base/index.ts';
 import { unpackFailure } from '../../offload/failure.ts';
 import { portableView, type ReadColumns, SentItems } from '../storage/portable-view.ts';
 import { type CacheBudget, releaseCache } from '../storage/segments/part-cache.ts';
@@ -85,6 +85,7 @@ export class QueryThread {
 
   /** Runs a share of a fragment. The thread must be idle. */
   run(request: Omit<ShareRequest, 'views'>, tables: ReadonlyMap<TableId, TableRead>): Promise<ShareResult> {
+    assert(this.#pending === undefined, 'a thread runs one share at a time');
     this.isIdle = false;
     return new Promise((resolve, reject) => {
       this.#pending = { resolve, reject };

@@ -1,6 +1,6 @@
 /** One replica in the replica process: its table, its files, and when it is saved. */
 
-import type { Clock, Disk, Ts } from '../../../base/index.ts';
+import { assert, type Clock, type Disk, type Ts } from '../../../base/index.ts';
 import type { Datum, TableInfo } from '../../../engine/index.ts';
 import { pack, unpack } from '../../offload/packing.ts';
 import { ColumnTable } from '../storage/column-table.ts';
@@ -98,6 +98,7 @@ export class Replica implements TableStorage {
   }
 
   retire(file: SegmentFile): void {
+    assert(this.#own.has(file), 'a file is retired once, by the replica that keeps it');
     this.#own.delete(file);
     this.fileBytes -= file.size;
     const { files } = this;

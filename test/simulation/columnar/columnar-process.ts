@@ -104,6 +104,7 @@ export class ColumnarProcess {
       failed: (reason) => {
         this.#cluster.trace.note(`the columnar copy ends: ${reason}`);
         if (reason.includes('is damaged')) this.#noteDamage(reason);
+        if (reason.startsWith('AssertionError')) this.#cluster.fail(new CheckFailed(reason));
         machine.timers.after(AGAIN_MS, () => {
           if (host.life === life) this.#follow(false);
         });

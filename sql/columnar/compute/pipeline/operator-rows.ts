@@ -1,6 +1,6 @@
 /** Conversions between the batches of ordinary operators and the rows of numbers that generated loops use. */
 
-import { defined } from '../../../../base/index.ts';
+import { assert, defined } from '../../../../base/index.ts';
 import type { Batch, Datum, FieldType, MemoryTracker, Operator } from '../../../../engine/index.ts';
 import { boxOf, type Form, formOf, hasEncoding, NO_PLACE, unboxTo, ValueList } from '../form.ts';
 import { type ColumnShape, type NumberColumn, NumberRows } from '../number-rows.ts';
@@ -63,6 +63,7 @@ function toList(
 
 /** Decodes the rows as batches of at most `batchRows` rows. */
 export function* decodeRows(rows: ComputedRows, types: readonly FieldType[], batchRows: number): Generator<Batch> {
+  assert(rows.count === 0 || rows.columns.length === types.length, 'a pipeline returns the columns of its plan');
   const boxes = rows.shapes.map(({ form }) => boxOf(form));
   for (let from = 0; from < rows.count; from += batchRows) {
     const length = Math.min(batchRows, rows.count - from);

@@ -4,6 +4,7 @@
  * usually overlaps with those of all others.
  */
 
+import { assert } from '../../../../base/index.ts';
 import { KEY_PAGE_ROWS } from '../limits.ts';
 import { hashOfKey, KeyList, NO_ROW } from '../row-keys.ts';
 import { decodeArray, encodeArray } from './array-codec.ts';
@@ -47,6 +48,8 @@ export function writeKeys(chunks: ChunkWriter, keys: KeyList, isLive: (place: nu
   if (!keys.isAscending()) {
     const texts = Array.from(order, (place) => keys.keyAt(place));
     order.sort((a, b) => (texts[a] === texts[b] ? +isLive(b) - +isLive(a) : texts[a]! < texts[b]! ? -1 : 1));
+    const isUnique = order.every((place, at) => at === 0 || !isLive(place) || texts[place] !== texts[order[at - 1]!]);
+    assert(isUnique, 'a key has at most one live row');
     sorted = new KeyList();
     for (const place of order) sorted.addFrom(keys, place);
     bloom = bloomOf(texts);
@@ -175,6 +178,7 @@ export class KeyIndex {
   readAll(length: number): KeyList {
     const directory = this.#readDirectory();
     const pages = Array.from({ length: directory.lastKeys.length }, (_, number) => this.#readPage(directory, number));
+    assert(pages.reduce((sum, page) => sum + page.keys.length, 0) === length, 'the index has a key for each row');
     const ranks = new Int32Array(length);
     const pageRows = pages[0]!.places.length;
     for (const [number, { places }] of pages.entries()) {

@@ -1,6 +1,6 @@
 /** A segment: the immutable, compressed form of a block. Each column is read and decoded separately, on demand. */
 
-import { type ColumnId, defined } from '../../../../base/index.ts';
+import { assert, type ColumnId, defined } from '../../../../base/index.ts';
 import type { ColumnPart } from '../column.ts';
 import type { Dictionary } from '../dictionary.ts';
 import { type PartSummary, trimmedPart } from '../part-summary.ts';
@@ -47,12 +47,14 @@ export class SegmentWriter {
   #keys: StoredKeys | undefined;
 
   constructor(length: number, codec: ValueCodec) {
+    assert(length > 0, 'a segment has rows');
     this.#length = length;
     this.#codec = codec;
   }
 
   addColumn(id: ColumnId, part: ColumnPart, summary: PartSummary): void {
     const trimmed = trimmedPart(part, this.#length);
+    assert(rowCountOf(trimmed) === this.#length, 'a column has one value for each row of its segment');
     let layout: PartLayout | undefined;
     const extent = this.#chunks.add((writer) => {
       layout = encodePart(writer, trimmed, this.#codec);
@@ -63,6 +65,7 @@ export class SegmentWriter {
   }
 
   addKeys(keys: KeyList, isLive: (place: number) => boolean): void {
+    assert(keys.length === this.#length, 'a segment has one key for each row');
     this.#keys = writeKeys(this.#chunks, keys, isLive);
   }
 
@@ -85,6 +88,11 @@ export function encodeContents(
   for (const id of columns) writer.addColumn(id, contents.part(id)!, contents.summary(id)!);
   if (isLive !== undefined) writer.addKeys(contents.keys(), isLive);
   return writer.finish(contents.added(), contents.lastAdded);
+}
+
+function rowCountOf(part: ColumnPart): number {
+  if (part.kind === 'wide') return part.limbs.length / part.limbCount;
+  return 'codes' in part ? part.codes.length : part.values.length;
 }
 
 function arrayBytes(part: ColumnPart): number {
@@ -183,7 +191,10 @@ export class Segment implements BlockContents {
 
   #decode(stored: StoredColumn): ColumnPart {
     const dictionary = stored.summary.kind === 'codes' ? this.#dictionaryOf(stored.id) : undefined;
-    return decodePart(readChunk(this.file, stored, this.#access), stored, dictionary, this.#access.values);
+    const part = decodePart(readChunk(this.file, stored, this.#access), stored, dictionary, this.#access.values);
+    // The checksum has been verified, so a mismatch is a bug and not damage.
+    assert(rowCountOf(part) === this.length, 'a decoded column has one value for each row of its segment');
+    return part;
   }
 
   added(): Float64Array | undefined {
