@@ -4,6 +4,7 @@
  * slots.
  */
 
+import { LruCache } from '../../../base/index.ts';
 import type { MemoryTracker } from '../../../engine/index.ts';
 
 /** The slots of all loops of one pipeline. Repeated requests for the same value get the same slot. */
@@ -59,12 +60,11 @@ export type Kernel = (
 
 const MAX_EXPANDED = 2000;
 const MAX_KERNELS = 512;
-const kernels = new Map<string, Kernel>();
+const kernels = new LruCache<string, Kernel>(MAX_KERNELS);
 
 function compileKernel(text: string): Kernel {
   const known = kernels.get(text);
   if (known !== undefined) return known;
-  if (kernels.size >= MAX_KERNELS) kernels.clear();
   const kernel = new Function(`return ${text}`)() as Kernel;
   kernels.set(text, kernel);
   return kernel;
