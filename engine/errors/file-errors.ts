@@ -3,11 +3,7 @@
  * come from MySQL's system library and include the operating system's error.
  */
 
-import { SqlError } from './sql-error.ts';
-
-function error(errno: number, message: string): SqlError {
-  return new SqlError(errno, 'HY000', message);
-}
+import { generalError, SqlError } from './sql-error.ts';
 
 export interface SystemFailure {
   readonly errno: number;
@@ -15,7 +11,7 @@ export interface SystemFailure {
 }
 
 function failure(number: number, message: string, { errno, reason }: SystemFailure): SqlError {
-  return error(number, `${message} (OS errno ${errno} - ${reason})`);
+  return generalError(number, `${message} (OS errno ${errno} - ${reason})`);
 }
 
 export const fileErrors = {
@@ -24,37 +20,39 @@ export const fileErrors = {
   cannotWriteFile: (path: string, cause: SystemFailure) => failure(3, `Error writing file '${path}'`, cause),
   cannotGetStat: (path: string, cause: SystemFailure) => failure(13, `Can't get stat of '${path}'`, cause),
   fileNotFound: (path: string, cause: SystemFailure) => failure(29, `File '${path}' not found`, cause),
-  notParquet: (file: string, reason: string) => error(1105, `File '${file}' cannot be read as Parquet: ${reason}`),
+  notParquet: (file: string, reason: string) =>
+    generalError(1105, `File '${file}' cannot be read as Parquet: ${reason}`),
   parquetFieldWithoutColumn: (field: string, table: string) =>
     new SqlError(
       1054,
       '42S22',
       `The Parquet file has a field '${field}', but table '${table}' has no such column; to skip the field, give a column list with a user variable in its place`,
     ),
-  parquetFieldChanged: (field: string, change: string) => error(1105, `Parquet field '${field}': ${change}`),
-  incompleteStream: () => error(1105, "The client's data ended without the end marker; no rows were imported"),
+  parquetFieldChanged: (field: string, change: string) => generalError(1105, `Parquet field '${field}': ${change}`),
+  incompleteStream: () => generalError(1105, "The client's data ended without the end marker; no rows were imported"),
   wrongFieldTerminators: () =>
     new SqlError(1083, '42000', 'Field separator argument is not what is expected; check the manual'),
   blobsAndNoTerminated: () =>
     new SqlError(1084, '42000', "You can't use fixed rowlength with BLOBs; please use 'fields terminated by'"),
   textFileNotReadable: (path: string) =>
-    error(1085, `The file '${path}' must be in the database directory or be readable by all`),
-  fileExists: (path: string) => error(1086, `File '${path}' already exists`),
-  loadFromFixedSizeRowsToVar: () => error(1409, "Can't load value from file with fixed size rows to variable"),
+    generalError(1085, `The file '${path}' must be in the database directory or be readable by all`),
+  fileExists: (path: string) => generalError(1086, `File '${path}' already exists`),
+  loadFromFixedSizeRowsToVar: () => generalError(1409, "Can't load value from file with fixed size rows to variable"),
   ambiguousFieldTerminator: () =>
-    error(
+    generalError(
       1475,
       'First character of the FIELDS TERMINATED string is ambiguous; please use non-optional and non-empty FIELDS ENCLOSED BY',
     ),
-  nonAsciiSeparators: () => error(1638, 'Non-ASCII separator arguments are not fully supported'),
+  nonAsciiSeparators: () => generalError(1638, 'Non-ASCII separator arguments are not fully supported'),
   // TiDB's errors for IMPORT INTO.
   unsupportedImportFormat: (format: string) =>
-    error(
+    generalError(
       8157,
       `The FORMAT '${format}' is not supported; IMPORT INTO reads 'csv' and 'parquet', and the command shoal import also reads JSON and xlsx`,
     ),
-  unknownImportOption: (name: string) => error(8163, `Unknown option ${name}`),
-  invalidImportOption: (name: string) => error(8164, `Invalid option value for ${name}`),
-  duplicateImportOption: (name: string) => error(8165, `Option ${name} specified more than once`),
-  unsupportedImportOption: (name: string, where: string) => error(8166, `Unsupported option ${name} for ${where}`),
+  unknownImportOption: (name: string) => generalError(8163, `Unknown option ${name}`),
+  invalidImportOption: (name: string) => generalError(8164, `Invalid option value for ${name}`),
+  duplicateImportOption: (name: string) => generalError(8165, `Option ${name} specified more than once`),
+  unsupportedImportOption: (name: string, where: string) =>
+    generalError(8166, `Unsupported option ${name} for ${where}`),
 };

@@ -38,8 +38,6 @@ export const foreignKeyErrors = {
       'HY000',
       `Column '${column}' cannot be NOT NULL: needed in a foreign key constraint '${constraint}' SET NULL`,
     ),
-  fkColumnCannotChange: (column: string, constraint: string) =>
-    error(1832, 'HY000', `Cannot change column '${column}': used in a foreign key constraint '${constraint}'`),
   fkDepthExceeded: (depth: number) =>
     error(3008, 'HY000', `Foreign key cascade delete/update exceeds max depth of ${depth}.`),
   fkCannotDropParent: (table: string, constraint: string, child: string) =>

@@ -11,7 +11,6 @@ export const jsonErrors = {
       '22032',
       `Invalid JSON text in argument ${argument} to function ${functionName}: "${reason}" at position ${position}.`,
     ),
-  invalidJsonBinaryData: () => error(3142, '22032', 'The JSON binary value contains invalid data.'),
   invalidJsonPath: (position: number) =>
     error(3143, '42000', `Invalid JSON path expression. The error is around character position ${position}.`),
   invalidJsonCharset: (charset: string) =>
@@ -22,7 +21,6 @@ export const jsonErrors = {
       '22032',
       `Invalid data type for JSON data in argument ${argument} to function ${functionName}; a JSON string or JSON type is required.`,
     ),
-  invalidCastToJson: () => error(3147, '22032', 'Cannot CAST value to JSON.'),
   invalidJsonPathWildcard: () =>
     error(3149, '42000', 'In this situation, path expressions may not contain the * and ** tokens or an array range.'),
   jsonUsedAsKey: (column: string) =>
@@ -34,8 +32,6 @@ export const jsonErrors = {
   jsonVacuousPath: () => error(3153, '42000', "The path expression '$' is not allowed in this context."),
   jsonBadOneOrAllArg: (functionName: string) =>
     error(3154, '42000', `The oneOrAll argument to ${functionName} may take these values: 'one' or 'all'.`),
-  numericJsonValueOutOfRange: (type: string, column: string, row: number) =>
-    error(3155, '22003', `Out of range JSON value for CAST to ${type} from column ${column} at row ${row}`),
   invalidJsonValueForCast: (type: string, column: string, row: number) =>
     error(3156, '22018', `Invalid JSON value for CAST to ${type} from column ${column} at row ${row}`),
   jsonDocumentTooDeep: () => error(3157, '22032', 'The JSON document exceeds the maximum depth.'),

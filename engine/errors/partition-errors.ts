@@ -86,7 +86,6 @@ export const partitionErrors = {
   partitionColumnList: () => error(1653, 'HY000', 'Inconsistency in usage of column lists for partitioning'),
   wrongTypeColumnValue: () => error(1654, 'HY000', 'Partition column values of incorrect type'),
   tooManyPartitionFuncFields: (what: string) => error(1655, 'HY000', `Too many fields in '${what}'`),
-  maxvalueInValuesIn: () => error(1656, 'HY000', 'Cannot use MAXVALUE as value in VALUES IN'),
   tooManyValues: (kind: string) =>
     error(1657, 'HY000', `Cannot have more than one value for this type of ${kind} partitioning`),
   rowSinglePartitionField: () =>

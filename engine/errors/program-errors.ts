@@ -105,8 +105,6 @@ export const programErrors = {
   spAlreadyExists: (kind: string, name: string) => error(1304, '42000', `${kind} ${name} already exists`),
   spUndeclaredVar: (name: string) => error(1327, '42000', `Undeclared variable: ${cut(name, 64)}`),
   spDoesNotExist: (kind: string, name: string) => error(1305, '42000', `${kind} ${name} does not exist`),
-  spBadSelect: (name: string) =>
-    error(1312, '0A000', `PROCEDURE ${name} can't return a result set in the given context`),
   spBadStatement: (what: string) => error(1314, '0A000', `${what} is not allowed in stored procedures`),
   spWrongNoOfArgs: (kind: string, name: string, expected: number, got: number) =>
     error(1318, '42000', `Incorrect number of arguments for ${kind} ${name}; expected ${expected}, got ${got}`),
@@ -129,8 +127,6 @@ export const programErrors = {
       `Trigger '${database}'.'${name}' already exists on a different table. The 'IF NOT EXISTS' clause is only supported for triggers associated with the same table.`,
     ),
   trgInWrongSchema: () => error(1435, 'HY000', 'Trigger in wrong schema'),
-  spBadVarShadow: (name: string) =>
-    error(1453, '42000', `Variable '${cut(name, 64)}' must be quoted with \`...\`, or renamed`),
   dupSignalSet: (name: string) => error(1641, '42000', `Duplicate condition information item '${name}'`),
   signalNotFound: () => error(1643, '02000', 'Unhandled user-defined not found condition'),
   signalException: (message = 'Unhandled user-defined exception condition', sqlState = '45000') =>

@@ -25,7 +25,6 @@ export const replicationErrors = {
       'HY000',
       `The BINLOG statement of type \`${event}\` was not preceded by a format description BINLOG statement.`,
     ),
-  logPurgeNoFile: (name: string) => error(1612, 'HY000', `Being purged log ${name} was not found`),
   binlogFormatInTransaction: () => error(1679, 'HY000', 'Cannot modify @@session.binlog_format inside a transaction'),
   onlyRowEventsInBinlogStatement: (event: string) =>
     error(

@@ -9,7 +9,6 @@ function error(errno: number, message: string, sqlState = 'HY000'): SqlError {
 export const resourceErrors = {
   outOfMemory: (bytes: number) =>
     error(1037, `Out of memory; restart server and try again (needed ${bytes} bytes)`, 'HY001'),
-  outOfSortMemory: () => error(1038, 'Out of sort memory, consider increasing server sort buffer size', 'HY001'),
   outOfResources: () =>
     error(
       1041,

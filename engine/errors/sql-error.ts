@@ -46,6 +46,11 @@ export function error(errno: number, sqlState: string, message: string): SqlErro
   return new SqlError(errno, sqlState, message);
 }
 
+/** Returns an error with MySQL's general SQLSTATE. */
+export function generalError(errno: number, message: string): SqlError {
+  return new SqlError(errno, 'HY000', message);
+}
+
 /** Truncates a value inside a message, as MySQL does. */
 export function cut(text: string, length: number): string {
   return text.length > length ? text.slice(0, length) : text;

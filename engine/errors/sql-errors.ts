@@ -43,8 +43,6 @@ export const sqlErrors = {
   ...recoveryErrors,
   ...accountErrors,
   ...resourceErrors,
-  canNotCreateTable: (table: string, errno: number, reason: string) =>
-    error(1005, 'HY000', `Can't create table '${table}' (errno: ${errno} - ${reason})`),
   dbCreateExists: (name: string) => error(1007, 'HY000', `Can't create database '${name}'; database exists`),
   dbDropExists: (name: string) => error(1008, 'HY000', `Can't drop database '${name}'; database doesn't exist`),
   diskFull: (path: string) =>
@@ -59,7 +57,6 @@ export const sqlErrors = {
   getErrno: (errno: number, reason: string) =>
     error(1030, 'HY000', `Got error ${errno} - '${reason}' from storage engine`),
   conCountError: () => error(1040, '08004', 'Too many connections'),
-  badHost: () => error(1042, '08S01', "Can't get hostname for your address"),
   handshakeError: () => error(1043, '08S01', 'Bad handshake'),
   dbAccessDenied: (user: string, host: string, database: string) =>
     error(1044, '42000', `Access denied for user '${user}'@'${host}' to database '${database}'`),
@@ -79,7 +76,6 @@ export const sqlErrors = {
   nonUniq: (column: string, clause: string) => error(1052, '23000', `Column '${column}' in ${clause} is ambiguous`),
   serverShutdown: () => error(1053, '08S01', 'Server shutdown in progress'),
   badField: (column: string, clause: string) => error(1054, '42S22', `Unknown column '${column}' in '${clause}'`),
-  wrongFieldWithGroup: (expression: string) => error(1055, '42000', `'${expression}' isn't in GROUP BY`),
   /** ONLY_FULL_GROUP_BY's long form of 1055; `where` is 'SELECT list', 'ORDER BY clause' or 'HAVING clause'. */
   wrongFieldWithGroupV2: (position: number, where: string, column: string) =>
     error(
@@ -88,8 +84,6 @@ export const sqlErrors = {
       `Expression #${position} of ${where} is not in GROUP BY clause and contains nonaggregated column '${column}' which is not functionally dependent on columns in GROUP BY clause; this is incompatible with sql_mode=only_full_group_by`,
     ),
   wrongGroupField: (expression: string) => error(1056, '42000', `Can't group on '${expression}'`),
-  wrongSumSelect: () => error(1057, '42000', 'Statement has sum functions and columns in same statement'),
-  wrongValueCount: () => error(1058, '21S01', "Column count doesn't match value count"),
   tooLongIdent: (name: string) => error(1059, '42000', `Identifier name '${cut(name, 100)}' is too long`),
   dupFieldName: (name: string) => error(1060, '42S21', `Duplicate column name '${name}'`),
   dupKeyName: (name: string) => error(1061, '42000', `Duplicate key name '${name}'`),
@@ -114,8 +108,6 @@ export const sqlErrors = {
     error(1071, '42000', `Specified key was too long; max key length is ${maxBytes} bytes`),
   tooLongStoredKey: (limit: string) => error(1071, '42000', `Specified key was too long; ${limit}`),
   keyColumnDoesNotExist: (column: string) => error(1072, '42000', `Key column '${column}' doesn't exist in table`),
-  blobUsedAsKey: (column: string) =>
-    error(1073, '42000', `BLOB column '${column}' can't be used in key specification with the used table type`),
   tooBigFieldLength: (column: string, max: number) =>
     error(1074, '42000', `Column length too big for column '${column}' (max = ${max}); use BLOB or TEXT instead`),
   wrongAutoKey: () =>
@@ -149,12 +141,6 @@ export const sqlErrors = {
     error(1101, '42000', `BLOB, TEXT, GEOMETRY or JSON column '${column}' can't have a default value`),
   wrongDbName: (name: string) => error(1102, '42000', `Incorrect database name '${cut(name, 100)}'`),
   wrongTableName: (name: string) => error(1103, '42000', `Incorrect table name '${cut(name, 100)}'`),
-  tooBigSelect: () =>
-    error(
-      1104,
-      '42000',
-      'The SELECT would examine more than MAX_JOIN_SIZE rows; check your WHERE and use SET SQL_BIG_SELECTS=1 or SET MAX_JOIN_SIZE=# if the SELECT is okay',
-    ),
   xpathSyntax: (rest: string) => error(1105, 'HY000', `XPATH syntax error: '${cut(rest, 32)}'`),
   xpathError: (reason: string) => error(1105, 'HY000', `XPATH error: ${reason}`),
   unknownError: (message = 'Unknown error') => error(1105, 'HY000', message),
@@ -170,14 +156,12 @@ export const sqlErrors = {
   tooManyBindings: (limit: number) => error(1105, 'HY000', `There are ${limit} bindings already; drop one first`),
   noSuchBinding: (scope: string) => error(1105, 'HY000', `There is no ${scope} binding for this statement`),
   helperEnded: (how: string) => error(1105, 'HY000', `The helper process that ran the query ${how}; try again`),
-  unknownProcedure: (name: string) => error(1106, '42000', `Unknown procedure '${name}'`),
   unknownTable: (table: string, clause: string) => error(1109, '42S02', `Unknown table '${table}' in ${clause}`),
   fieldSpecifiedTwice: (column: string) => error(1110, '42000', `Column '${column}' specified twice`),
   invalidGroupFuncUse: () => error(1111, 'HY000', 'Invalid use of group function'),
   tableMustHaveColumns: () => error(1113, '42000', 'A table must have at least 1 column'),
   recordFileFull: (table: string) => error(1114, 'HY000', `The table '${table}' is full`),
   unknownCharacterSet: (name: string) => error(1115, '42000', `Unknown character set: '${cut(name, 64)}'`),
-  tooManyTables: (max: number) => error(1116, 'HY000', `Too many tables; MySQL can only use ${max} tables in a join`),
   tooManyFields: () => error(1117, 'HY000', 'Too many columns'),
   tooBigRowSize: (maxBytes: number) =>
     error(
@@ -185,7 +169,6 @@ export const sqlErrors = {
       '42000',
       `Row size too large. The maximum row size for the used table type, not counting BLOBs, is ${maxBytes}. This includes storage overhead, check the manual. You have to change some columns to TEXT or BLOBs`,
     ),
-  wrongOuterJoin: () => error(1120, '42000', 'Cross dependency found in OUTER JOIN; examine your ON conditions'),
   functionNotDefined: (name: string) => error(1128, 'HY000', `Function '${name}' is not defined`),
   proxyHeaderNotAccepted: (peer: string) =>
     error(1130, 'HY000', `Proxy header is not accepted from ${peer}, which is not in proxy-protocol.networks`),
@@ -193,8 +176,6 @@ export const sqlErrors = {
     error(1130, 'HY000', `A proxy header is required from ${peer}, which is in proxy-protocol.networks`),
   proxyHeaderInvalid: (peer: string, reason: string) =>
     error(1130, 'HY000', `The proxy header from ${peer} is invalid: ${reason}`),
-  hostNotPrivileged: (host: string) =>
-    error(1130, 'HY000', `Host '${host}' is not allowed to connect to this MySQL server`),
   passwordNoMatch: () => error(1133, '42000', "Can't find any matching row in the user table"),
   createdTemporaryTablesRemain: () =>
     error(1751, 'HY000', 'The creation of some temporary tables could not be rolled back.'),
@@ -203,13 +184,6 @@ export const sqlErrors = {
   cantReopenTable: (table: string) => error(1137, 'HY000', `Can't reopen table: '${table}'`),
   wrongValueCountOnRow: (row: number) => error(1136, '21S01', `Column count doesn't match value count at row ${row}`),
   invalidUseOfNull: () => error(1138, '22004', 'Invalid use of NULL value'),
-  regexpError: (reason: string) => error(1139, '42000', `Got error '${cut(reason, 64)}' from regexp`),
-  mixOfGroupFuncAndFields: () =>
-    error(
-      1140,
-      '42000',
-      'Mixing of GROUP columns (MIN(),MAX(),COUNT(),...) with no GROUP columns is illegal if there is no GROUP BY clause',
-    ),
   mixOfGroupFuncAndFieldsV2: (position: number, where: string, column: string) =>
     error(
       1140,
@@ -250,11 +224,8 @@ export const sqlErrors = {
     ),
   netPacketTooLarge: () => error(1153, '08S01', "Got a packet bigger than 'max_allowed_packet' bytes"),
   netPacketsOutOfOrder: () => error(1156, '08S01', 'Got packets out of order'),
-  netReadError: () => error(1158, '08S01', 'Got an error reading communication packets'),
   netReadInterrupted: () => error(1159, '08S01', 'Got timeout reading communication packets'),
   netErrorOnWrite: () => error(1160, '08S01', 'Got an error writing communication packets'),
-  netWriteInterrupted: () => error(1161, '08S01', 'Got timeout writing communication packets'),
-  tooLongString: () => error(1162, '42000', "Result string is longer than 'max_allowed_packet' bytes"),
   wrongColumnName: (name: string) => error(1166, '42000', `Incorrect column name '${cut(name, 100)}'`),
   wrongKeyColumn: (column: string) => error(1167, '42000', `The used storage engine can't index column '${column}'`),
   blobKeyWithoutLength: (column: string) =>
@@ -267,8 +238,6 @@ export const sqlErrors = {
     error(1176, '42000', `Key '${key}' doesn't exist in table '${table}'`),
   checkNotImplemented: (what: string) =>
     error(1178, '42000', `The storage engine for the table doesn't support ${what}`),
-  cantDoThisDuringATransaction: () =>
-    error(1179, '25000', 'You are not allowed to execute this command in a transaction'),
   errorDuringCommit: (errno: number, reason: string) =>
     error(1180, 'HY000', `Got error ${errno} - '${reason}' during COMMIT`),
   fulltextTempTable: () => error(1796, 'HY000', 'Cannot create FULLTEXT index on temporary InnoDB table'),
@@ -286,9 +255,7 @@ export const sqlErrors = {
   unknownSystemVariable: (name: string) => error(1193, 'HY000', `Unknown system variable '${cut(name, 64)}'`),
   tooManyUserConnections: (user: string) =>
     error(1203, '42000', `User ${user} already has more than 'max_user_connections' active connections`),
-  setConstantsOnly: () => error(1204, 'HY000', 'You may only use constant expressions with SET'),
   lockWaitTimeout: () => error(1205, 'HY000', 'Lock wait timeout exceeded; try restarting transaction'),
-  lockTableFull: () => error(1206, 'HY000', 'The total number of locks exceeds the lock table size'),
   wrongArguments: (where: string) => error(1210, 'HY000', `Incorrect arguments to ${where}`),
   lockDeadlock: () => error(1213, '40001', 'Deadlock found when trying to get lock; try restarting transaction'),
   tableCantHandleFulltext: () => error(1214, 'HY000', "The used table type doesn't support FULLTEXT indexes"),
@@ -313,12 +280,10 @@ export const sqlErrors = {
     error(1228, 'HY000', `Variable '${cut(name, 64)}' is a SESSION variable and can't be used with SET GLOBAL`),
   globalVariable: (name: string) =>
     error(1229, 'HY000', `Variable '${cut(name, 64)}' is a GLOBAL variable and should be set with SET GLOBAL`),
-  noDefault: (name: string) => error(1230, '42000', `Variable '${cut(name, 64)}' doesn't have a default value`),
   wrongValueForVariable: (name: string, value: string) =>
     error(1231, '42000', `Variable '${cut(name, 64)}' can't be set to the value of '${cut(value, 200)}'`),
   wrongTypeForVariable: (name: string) =>
     error(1232, '42000', `Incorrect argument type to variable '${cut(name, 64)}'`),
-  variableCantBeRead: (name: string) => error(1233, 'HY000', `Variable '${cut(name, 64)}' can only be set, not read`),
   cantUseOptionHere: (what: string) => error(1234, '42000', `Incorrect usage/placement of '${what}'`),
   notSupportedYet: (what: string) => error(1235, '42000', `This version of MySQL doesn't yet support '${what}'`),
   /** `kind` is 'read only' or 'SESSION' or 'GLOBAL'. */
@@ -330,7 +295,6 @@ export const sqlErrors = {
     error(1243, 'HY000', `Unknown prepared statement handler (${name}) given to ${command}`),
   illegalReference: (name: string, reason: string) =>
     error(1247, '42S22', `Reference '${cut(name, 64)}' not supported (${reason})`),
-  derivedMustHaveAlias: () => error(1248, '42000', 'Every derived table must have its own alias'),
   tablenameNotAllowedHere: (table: string, clause: string) =>
     error(1250, '42000', `Table '${table}' from one of the SELECTs cannot be used in ${clause}`),
   notSupportedAuthMode: () =>
@@ -378,12 +342,6 @@ export const sqlErrors = {
     ),
   nonUpdatableTable: (table: string, statement: string) =>
     error(1288, 'HY000', `The target table ${cut(table, 100)} of the ${statement} is not updatable`),
-  featureDisabled: (feature: string, option: string) =>
-    error(
-      1289,
-      'HY000',
-      `The '${feature}' feature is disabled; you need MySQL built with '${option}' to have it working`,
-    ),
   optionPreventsStatement: (option: string) =>
     error(1290, 'HY000', `The MySQL server is running with the ${option} option so it cannot execute this statement`),
   duplicatedValueInType: (column: string, value: string, type: string) =>
@@ -450,7 +408,6 @@ export const sqlErrors = {
     error(1462, 'HY000', `\`${database}\`.\`${view}\` contains view recursion`),
   autoIncrementReadFailed: () => error(1467, 'HY000', 'Failed to read auto-increment value from storage engine'),
   tooHighLevelOfNestingForSelect: () => error(1473, 'HY000', 'Too high level of nesting for select'),
-  psManyParam: () => error(1390, 'HY000', 'Prepared statement contains too many placeholders'),
   keyPart0: (name: string) => error(1391, 'HY000', `Key part '${name}' length cannot be 0`),
   viewMultiupdate: (database: string, view: string) =>
     error(1393, 'HY000', `Can not modify more than one base table through a join view '${database}.${view}'`),
@@ -496,8 +453,6 @@ export const sqlErrors = {
   datetimeFunctionOverflow: (kind: string) => error(1441, '22008', `Datetime function: ${kind} field overflow`),
   maxPreparedStmtCountReached: (current: number) =>
     error(1461, '42000', `Can't create more than max_prepared_stmt_count statements (current value: ${current})`),
-  nonGroupingFieldUsed: (column: string, clause: string) =>
-    error(1463, '42000', `Non-grouping field '${column}' is used in ${clause} clause`),
   nonInsertableTable: (table: string, statement: string) =>
     error(1471, 'HY000', `The target table ${cut(table, 100)} of the ${statement} is not insertable-into`),
   illegalHaCreateOption: (engine: string, option: string) =>
@@ -511,7 +466,6 @@ export const sqlErrors = {
     error(1582, '42000', `Incorrect parameter count in the call to native function '${name}'`),
   wrongParametersToNativeFct: (name: string) =>
     error(1583, '42000', `Incorrect parameters in the call to native function '${name}'`),
-  needReprepare: () => error(1615, 'HY000', 'Prepared statement needs to be re-prepared'),
   aesInvalidVector: (name: string, length: number) =>
     error(
       1882,
@@ -536,8 +490,6 @@ export const sqlErrors = {
       'HY000',
       'Using FULL as unquoted identifier is deprecated, please use quotes or rename the identifier.',
     ),
-  warnDeprecatedSyntaxNoReplacement: (what: string) =>
-    error(1681, 'HY000', `'${what}' is deprecated and will be removed in a future release.`),
   spatialMustHaveGeometry: () => error(1687, '42000', 'A SPATIAL index may only contain a geometrical type column'),
   /** `type` is 'BIGINT', 'BIGINT UNSIGNED', 'DOUBLE' or 'DECIMAL'; `expression` as MySQL prints it, e.g. (1 + 2). */
   dataOutOfRange: (type: string, expression: string) =>
@@ -564,12 +516,10 @@ export const sqlErrors = {
       `Duplicate index '${index}' defined on the table '${database}.${table}'. This is deprecated and will be disallowed in a future release.`,
     ),
   malformedPacket: () => error(1835, 'HY000', 'Malformed communication packet.'),
-  readOnlyMode: () => error(1836, 'HY000', 'Running in read-only mode'),
   alterOperationNotSupported: (what: string, instead: string) =>
     error(1845, '0A000', `${what} is not supported for this operation. Try ${instead}.`),
   alterOperationNotSupportedReason: (what: string, reason: string, instead: string) =>
     error(1846, '0A000', `${what} is not supported. Reason: ${reason}. Try ${instead}.`),
-  dupUnknownInIndex: (key: string) => error(1859, '23000', `Duplicate entry for key '${key}'`),
   mustChangePasswordLogin: () =>
     error(
       1862,
@@ -610,7 +560,6 @@ export const sqlErrors = {
       'HY000',
       'Deadlock found when trying to get user-level lock; try rolling back transaction/releasing locks and restarting lock acquisition.',
     ),
-  illegalUserVar: (name: string) => error(3061, '42000', `User variable name '${cut(name, 100)}' is illegal`),
   aggregateInOrderNotSelect: (position: number, reason: string) =>
     error(
       3066,
@@ -650,10 +599,8 @@ export const sqlErrors = {
     error(3670, '42000', `More than supported ${count} NESTED PATHs were found in JSON_TABLE '${table}'`),
   secureTransportRequired: () =>
     error(3159, 'HY000', 'Connections using insecure transport are prohibited while --require_secure_transport=ON.'),
-  sessionWasKilled: () => error(3169, 'HY000', 'Session was killed'),
   capacityExceeded: (bytes: number, what: string, consequence: string) =>
     error(3170, 'HY000', `Memory capacity of ${bytes} bytes for '${what}' exceeded. ${consequence}`),
-  unsupportedAlterOnlineOnVirtualColumn: () => error(3178, '0A000', 'ADD COLUMN col...VIRTUAL, ADD INDEX(col)'),
   pkIndexCantBeInvisible: () => error(3522, 'HY000', 'A primary key index cannot be invisible'),
   unresolvedTableLock: (table: string) => error(3568, 'HY000', `Unresolved table name \`${table}\` in locking clause.`),
   fieldInGroupingNotGroupBy: (argument: number) =>
@@ -672,8 +619,6 @@ export const sqlErrors = {
   illegalPrivilegeLevel: (privilege: string) =>
     error(3619, 'HY000', `Illegal privilege level specified for ${privilege}`),
   unknownAuthid: (account: string) => error(3523, 'HY000', `Unknown authorization ID ${account}`),
-  noSystemTableAccess: (action: string, kind: string, name: string) =>
-    error(3554, 'HY000', `Access to ${kind} '${name}' is ${action}.`),
   invalidBitwiseOperandsSize: () =>
     error(3513, 'HY000', 'Binary operands of bitwise operators must be of equal length'),
   invalidBitwiseAggregateOperandsSize: () =>
