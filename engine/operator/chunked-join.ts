@@ -62,7 +62,6 @@ export class ChunkedJoin implements Operator {
     this.#right.open();
     for (let table = await this.#nextChunk(); table !== undefined; table = await this.#nextChunk()) {
       yield* this.#probeAll(table);
-      if (this.#options.kind === 'right') yield* this.#unmatchedRight(table);
       table.release();
     }
     yield* this.#settle();
@@ -81,10 +80,10 @@ export class ChunkedJoin implements Operator {
   }
 
   async *#probeAll(table: JoinTable): AsyncGenerator<Batch, undefined> {
-    const { kind, nullAware } = this.#options;
-    const answersPairs = kind === 'inner' || kind === 'left' || kind === 'right';
+    const { kind } = this.#options;
+    const answersPairs = kind === 'inner' || kind === 'left';
     const options: JoinOptions = { ...this.#options, kind: kind === 'left' ? 'inner' : kind };
-    const asksUnknown = kind === 'null-aware anti' || nullAware === true;
+    const asksUnknown = kind === 'null-aware anti' || kind === 'mark';
     let start = 0;
     for (const rows = this.#leftRows(); ; ) {
       const batch = await rows();
@@ -125,20 +124,10 @@ export class ChunkedJoin implements Operator {
     this.#charged = bytes;
   }
 
-  *#unmatchedRight(table: JoinTable): Generator<Batch, undefined> {
-    for (let row = 0; row < table.length; ) {
-      const { rows, next } = table.unmatchedFrom(row);
-      row = next;
-      if (rows.length === 0) continue;
-      const left = this.#left.output.map((type) => nullVector(type, rows.length));
-      yield { length: rows.length, columns: [...left, ...table.gather(rows)] };
-    }
-  }
-
   /** Emits the output that depends on all chunks, such as unmatched left rows. */
   async *#settle(): AsyncGenerator<Batch, undefined> {
     const { kind } = this.#options;
-    if (kind === 'inner' || kind === 'right') return;
+    if (kind === 'inner') return;
     let start = 0;
     for (const rows = this.#leftRows(); ; ) {
       const batch = await rows();

@@ -55,8 +55,8 @@ export class DistinctSpill {
     if (!spill.isDue('table', heldBytes, 0)) return;
     distinct.close();
     this.#file = new BatchSpillFile(spill);
-    const keyTypes = this.#args.map((arg) => arg.type);
-    this.#parts = new Partitions(this.#file, [...this.#types, GROUP_TYPE], keyTypes, this.#level);
+    const input = { types: [...this.#types, GROUP_TYPE], keys: this.#args };
+    this.#parts = new Partitions(this.#file, input, this.#context, this.#level);
   }
 
   #add(batch: Batch, groups: Int32Array, parts: Partitions): ValueOrPromise<void> {
@@ -68,8 +68,7 @@ export class DistinctSpill {
       GROUP_TYPE,
       rows.map((row) => groups[row]!),
     );
-    const keys = this.#args.map((arg) => arg.evaluate(refused, this.#context).values);
-    return parts.add({ length: rows.length, columns: [...refused.columns, numbers] }, keys);
+    return parts.add({ length: rows.length, columns: [...refused.columns, numbers] });
   }
 
   /** Called at the end of the input, to feed the spilled rows to the aggregate. */

@@ -61,7 +61,7 @@ export class Distinct implements Operator {
     this.#charged = bytes;
     if (this.#context.spill?.isDue('table', bytes, 0) !== true) return;
     this.#seen.close();
-    this.#overflow = new HashSpill(this.#context, this.output, this.#columns, this.#level);
+    this.#overflow = new HashSpill(this.#context, this.#level, { types: this.output, keys: this.#columns });
   }
 
   #end(): ValueOrPromise<Batch | null> {

@@ -121,7 +121,7 @@ export class HashAggregation implements Operator {
     }
     if (this.#context.spill?.isDue('table', bytes + this.#heldBytes(), 0) !== true) return;
     this.#grouping.close();
-    this.#overflow = new HashSpill(this.#context, this.#input.output, this.#groupBy, this.#level);
+    this.#overflow = new HashSpill(this.#context, this.#level, { types: this.#input.output, keys: this.#groupBy });
   }
 
   #heldBytes(): number {

@@ -1,16 +1,15 @@
 /**
  * The hash join. The right input is read first and hashed in memory (the build side), and the left input streams past
  * it (the probe side). Without keys every pair is a candidate, so this is also the nested-loop and cross join. If the
- * right side does not fit into memory, the join spills to disk (`join-spill.ts`) and loses the order of the left rows.
+ * right side does not fit into memory, the join spills to disk (Grace hash join) and loses the order of the left rows.
  *
  * | kind | output |
  * |---|---|
  * | inner | the left and right columns of each matching pair |
  * | left | as inner, plus unmatched left rows with NULLs, in the order of the left rows |
- * | right | as inner, plus unmatched right rows with NULLs |
  * | semi, anti | the left rows with (semi) or without (anti) a match |
  * | null-aware anti | NOT IN: the left rows whose comparison with every right row is false, never unknown |
- * | mark | the left columns and the value of IN or EXISTS: 1, 0 or NULL |
+ * | mark | the left columns and the value of IN: 1, 0 or NULL |
  *
  * NULL keys match nothing unless they are null-safe (`<=>`). `residual` sees the left columns, then the right columns.
  * For null-aware kinds the keys are the compared operands, and `residual` may only be the subquery's correlation.
@@ -22,14 +21,15 @@ import type { EvaluationContext } from '../expression/evaluation-context.ts';
 import { withNullable } from '../expression/result-types.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
-import { batchBytes, nullVector } from '../vector/row-store.ts';
-import { type JoinMaker, JoinSpill } from './join-spill.ts';
+import { batchBytes, MAX_BATCH_ROWS } from '../vector/row-store.ts';
+import { ChunkedJoin } from './chunked-join.ts';
+import { HashSpill } from './hash-spill.ts';
 import { JoinTable } from './join-table.ts';
 import type { Operator } from './operator.ts';
 import { Probe } from './probe.ts';
 import { drain } from './pull.ts';
 
-export type JoinKind = 'inner' | 'left' | 'right' | 'semi' | 'anti' | 'null-aware anti' | 'mark';
+export type JoinKind = 'inner' | 'left' | 'semi' | 'anti' | 'null-aware anti' | 'mark';
 
 export interface JoinOptions {
   readonly kind: JoinKind;
@@ -43,9 +43,11 @@ export interface JoinOptions {
   readonly isPaced?: boolean;
   /** Type of the extra column of a mark join. */
   readonly markType?: FieldType;
-  /** For a mark join, whether an unknown comparison gives NULL (IN) instead of 0 (EXISTS). */
-  readonly nullAware?: boolean;
 }
+
+/** A partition that is still too large after this many rounds has few distinct keys, so further rounds are useless. */
+const MAX_LEVELS = 3;
+const [LEFT, RIGHT] = [0, 1];
 
 export class HashJoin implements Operator {
   readonly output: readonly FieldType[];
@@ -56,10 +58,9 @@ export class HashJoin implements Operator {
   readonly #level: number;
   #table: JoinTable | undefined;
   #isBuilt = false;
-  #overflow: JoinSpill | undefined;
+  #overflow: HashSpill | undefined;
   #probe: Probe | undefined;
   #leftDone = false;
-  #unmatchedFrom = 0;
 
   /** `level` is the recursion depth of spilling, which is 0 for the original inputs. */
   constructor(left: Operator, right: Operator, options: JoinOptions, context: EvaluationContext, level = 0) {
@@ -79,7 +80,6 @@ export class HashJoin implements Operator {
   open(): ValueOrPromise<void> {
     return chain(this.#release(), () => {
       this.#leftDone = false;
-      this.#unmatchedFrom = 0;
       return chain(this.#right.open(), () => this.#left.open());
     });
   }
@@ -93,26 +93,44 @@ export class HashJoin implements Operator {
   }
 
   #keep(batch: Batch, table: JoinTable): ValueOrPromise<void> {
-    if (this.#overflow !== undefined) return this.#overflow.addRight(batch);
+    if (this.#overflow !== undefined) return this.#overflow.inputs[RIGHT]!.add(batch);
     const bytes = batchBytes(batch);
     if (this.#context.spill?.isDue('join', table.bytes, bytes) !== true) {
       table.add(batch, bytes);
       return;
     }
-    const sides = { left: this.#left.output, right: this.#right.output, output: this.output };
-    const join: JoinMaker = (left, right) => new HashJoin(left, right, this.#options, this.#context, this.#level + 1);
-    this.#overflow = new JoinSpill(sides, this.#options, this.#context, this.#level, join);
+    return this.#spill(table, batch);
+  }
+
+  /** If false, a spilled join is a `ChunkedJoin`. A NULL key of the null-aware kinds affects the rows of all partitions. */
+  get #isPartitioned(): boolean {
+    const { kind, leftKeys } = this.#options;
+    return leftKeys.length > 0 && kind !== 'null-aware anti' && kind !== 'mark' && this.#level < MAX_LEVELS;
+  }
+
+  /** Moves the hash table's rows and one more batch to disk. */
+  async #spill(table: JoinTable, batch: Batch): Promise<void> {
+    const left = { types: this.#left.output, keys: this.#isPartitioned ? this.#options.leftKeys : [] };
+    const right = { types: this.#right.output, keys: this.#isPartitioned ? this.#options.rightKeys : [] };
+    this.#overflow = new HashSpill(this.#context, this.#level, left, right);
     this.#table = undefined;
-    const overflow = this.#overflow;
-    return overflow.takeTable(table).then(() => overflow.addRight(batch));
+    const partitions = this.#overflow.inputs[RIGHT]!;
+    for (let start = 0; start < table.length; start += MAX_BATCH_ROWS)
+      await partitions.add(table.slice(start, start + MAX_BATCH_ROWS));
+    table.release();
+    await partitions.add(batch);
   }
 
   /** A spilled join must partition the whole left side too before it can return rows. */
   #meet(): ValueOrPromise<void> {
     const overflow = this.#overflow;
-    const met = overflow && drain(this.#left, this.#context, (batch) => overflow.addLeft(batch));
+    const met = overflow && drain(this.#left, this.#context, (batch) => overflow.inputs[LEFT]!.add(batch));
     return chain(met, () => {
-      overflow?.finish();
+      overflow?.finish((left, right) =>
+        this.#isPartitioned
+          ? new HashJoin(left, right, this.#options, this.#context, this.#level + 1)
+          : new ChunkedJoin(left, right, this.output, this.#options, this.#context),
+      );
       this.#isBuilt = true;
     });
   }
@@ -128,7 +146,7 @@ export class HashJoin implements Operator {
         if (pause !== undefined) return pause.then(() => this.#pull(table));
         if (answer === undefined) continue;
       }
-      if (this.#leftDone) return this.#options.kind === 'right' ? this.#unmatchedRight(table) : null;
+      if (this.#leftDone) return null;
       if (this.#options.kind === 'inner' && table.length === 0) return null;
       const batch = this.#left.next();
       if (isPromise(batch)) {
@@ -148,17 +166,6 @@ export class HashJoin implements Operator {
     }
     this.#context.checkInterrupted();
     this.#probe = new Probe(batch, table, this.#options, this.#context, this.output);
-  }
-
-  #unmatchedRight(table: JoinTable): Batch | null {
-    while (this.#unmatchedFrom < table.length) {
-      const { rows, next } = table.unmatchedFrom(this.#unmatchedFrom);
-      this.#unmatchedFrom = next;
-      if (rows.length === 0) continue;
-      const left = this.#left.output.map((type) => nullVector(type, rows.length));
-      return { length: rows.length, columns: [...left, ...table.gather(rows)] };
-    }
-    return null;
   }
 
   #release(): ValueOrPromise<void> {
@@ -183,8 +190,6 @@ function outputOf(left: readonly FieldType[], right: readonly FieldType[], optio
       return [...left, ...right];
     case 'left':
       return [...left, ...nullable(right)];
-    case 'right':
-      return [...nullable(left), ...right];
     case 'mark':
       return [...left, options.markType!];
     default:

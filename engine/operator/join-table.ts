@@ -10,7 +10,7 @@ import { withNullable } from '../expression/result-types.ts';
 import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch, Vector } from '../vector/batch.ts';
-import { batchBytes, gatherValues, MAX_BATCH_ROWS, plainVector, RowStore } from '../vector/row-store.ts';
+import { batchBytes, gatherValues, plainVector, RowStore } from '../vector/row-store.ts';
 import type { JoinOptions } from './hash-join.ts';
 import { KeyNumbers } from './key-numbers.ts';
 
@@ -40,7 +40,6 @@ export class JoinTable {
   #following = new Int32Array(64);
   /** The rows with a NULL key part and their keys, for the null-aware kinds. */
   readonly #nullRows: NullRow[] = [];
-  #matched: Uint8Array | undefined;
   #charged = 0;
 
   constructor(types: readonly FieldType[], options: JoinOptions, context: EvaluationContext) {
@@ -106,7 +105,7 @@ export class JoinTable {
 
   #keepAside(columns: readonly (readonly Datum[])[], index: number, row: number): void {
     this.#following[row] = -1;
-    if (this.#options.kind !== 'null-aware anti' && this.#options.nullAware !== true) return;
+    if (this.#options.kind !== 'null-aware anti' && this.#options.kind !== 'mark') return;
     const parts = columns.map((values, c) =>
       values[index] === null ? null : this.#rightFunctions[c]!(values[index]!),
     );
@@ -150,19 +149,6 @@ export class JoinTable {
 
   gather(rows: readonly number[]): Vector[] {
     return this.#store.columns.map((values, c) => plainVector(this.#store.types[c]!, gatherValues(values, rows)));
-  }
-
-  markMatched(row: number): void {
-    this.#matched ??= new Uint8Array(this.#store.length);
-    this.#matched[row] = 1;
-  }
-
-  /** Returns the next batch of unmatched rows and the position to continue from. */
-  unmatchedFrom(start: number): { readonly rows: readonly number[]; readonly next: number } {
-    const rows: number[] = [];
-    let row = start;
-    for (; row < this.length && rows.length < MAX_BATCH_ROWS; row++) if (this.#matched?.[row] !== 1) rows.push(row);
-    return { rows, next: row };
   }
 
   /**

@@ -4,6 +4,8 @@
  */
 
 import type { SpillBlock, ValueOrPromise } from '../../base/index.ts';
+import type { CompiledExpression } from '../expression/compile.ts';
+import type { EvaluationContext } from '../expression/evaluation-context.ts';
 import { type GroupKey, groupKeyOf } from '../expression/group-key.ts';
 import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
@@ -17,7 +19,15 @@ export const PARTITIONS = 16;
 /** The number of rows that a partition buffers before it writes them. */
 const BUFFERED_ROWS = 512;
 
+/** The column types of some rows, and the keys by which they are partitioned. Without keys, there is one partition. */
+export interface KeyedInput {
+  readonly types: readonly FieldType[];
+  readonly keys: readonly CompiledExpression[];
+}
+
 export class Partitions {
+  readonly #context: EvaluationContext;
+  readonly #keys: readonly CompiledExpression[];
   readonly #file: BatchSpillFile;
   readonly #types: readonly FieldType[];
   readonly #keyFunctions: readonly ((value: Datum) => GroupKey)[];
@@ -26,17 +36,23 @@ export class Partitions {
   readonly #parts: SpillBlock[][];
 
   /** `level` is the recursion depth, which is 0 for the original input. */
-  constructor(file: BatchSpillFile, types: readonly FieldType[], keyTypes: readonly FieldType[], level: number) {
+  constructor(file: BatchSpillFile, { types, keys }: KeyedInput, context: EvaluationContext, level: number) {
+    this.#context = context;
+    this.#keys = keys;
     this.#file = file;
     this.#types = types;
-    this.#keyFunctions = keyTypes.map(groupKeyOf);
+    this.#keyFunctions = keys.map(({ type }) => groupKeyOf(type));
     this.#seed = Math.imul(level + 1, 0x9e37_79b1);
     this.#buffers = Array.from({ length: PARTITIONS }, () => new RowStore(types));
     this.#parts = Array.from({ length: PARTITIONS }, () => []);
   }
 
-  /** `keys` holds one vector of values for each key. */
-  add(batch: Batch, keys: readonly (readonly Datum[])[]): ValueOrPromise<void> {
+  add(batch: Batch): ValueOrPromise<void> {
+    if (this.#keys.length === 0) {
+      this.#file.write(batch, this.#parts[0]!);
+      return this.#file.whenWritten();
+    }
+    const keys = this.#keys.map((key) => key.evaluate(batch, this.#context).values);
     const rows: number[][] = Array.from({ length: PARTITIONS }, () => []);
     for (let i = 0; i < batch.length; i++) rows[this.#partOf(keys, i)]!.push(i);
     for (let part = 0; part < PARTITIONS; part++) {

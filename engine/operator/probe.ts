@@ -42,7 +42,7 @@ export class Probe {
     this.#output = output;
     this.#heads = table.probe(batch);
     this.matched = matched;
-    this.#wantsPairs = options.kind === 'inner' || options.kind === 'left' || options.kind === 'right';
+    this.#wantsPairs = options.kind === 'inner' || options.kind === 'left';
     this.#pace = options.isPaced === true ? new Pace(context) : undefined;
     this.#chain = this.#heads[0] ?? -1;
   }
@@ -115,11 +115,9 @@ export class Probe {
     const pairs = this.#pairs(lefts, rights);
     const selection = residual?.select(pairs, this.#context);
     const count = selection === undefined ? lefts.length : selection.length;
-    const track = this.#options.kind === 'right';
     for (let i = 0; i < count; i++) {
       const pair = selection === undefined ? i : selection[i]!;
       this.matched[lefts[pair]!] = 1;
-      if (track) this.#table.markMatched(rights[pair]!);
     }
     if (!this.#wantsPairs || count === 0) return null;
     return selection === undefined || count === pairs.length ? pairs : gatherBatch(pairs, selection);
@@ -138,7 +136,6 @@ export class Probe {
     switch (this.#options.kind) {
       case 'inner':
       case 'left':
-      case 'right':
         return null;
       case 'semi':
         return this.#rowsWhere((row) => this.matched[row] === 1);
@@ -161,7 +158,7 @@ export class Probe {
   }
 
   #marked(): Batch {
-    const unknown = this.#options.nullAware === true ? this.unknowns() : () => false;
+    const unknown = this.unknowns();
     const marks = new Array<Datum>(this.#batch.length);
     for (let i = 0; i < marks.length; i++) marks[i] = this.matched[i] === 1 ? 1 : unknown(i) ? null : 0;
     const mark = plainVector(this.#output.at(-1)!, marks);

@@ -12,7 +12,7 @@ import type { Batch } from '../vector/batch.ts';
 import { gatherBatch } from '../vector/row-store.ts';
 import { columnExpressions } from './columns.ts';
 import { Grouping } from './grouping.ts';
-import { PairedOverflow } from './hash-spill.ts';
+import { HashSpill } from './hash-spill.ts';
 import type { Operator } from './operator.ts';
 import { drain, pull } from './pull.ts';
 
@@ -34,7 +34,7 @@ export class SetOperation implements Operator {
   #counts: number[] = [];
   /** For DISTINCT, the groups that have already been returned. */
   #answered = new Set<number>();
-  #overflow: PairedOverflow | undefined;
+  #overflow: HashSpill | undefined;
   #built = false;
   #charged = 0;
 
@@ -74,13 +74,14 @@ export class SetOperation implements Operator {
    * spilling if it is short.
    */
   #spillOrCharge(batch: Batch, groups: Int32Array, side: 'left' | 'right'): ValueOrPromise<void> {
-    if (this.#overflow !== undefined) return this.#overflow[side].add(batch, groups);
+    if (this.#overflow !== undefined) return this.#overflow.add(batch, groups, side === 'left' ? 0 : 1);
     const { bytes } = this.#grouping;
     this.#context.memory.consume(bytes - this.#charged);
     this.#charged = bytes;
     if (this.#context.spill?.isDue('table', bytes, 0) !== true) return;
     this.#grouping.close();
-    this.#overflow = new PairedOverflow(this.#context, this.output, this.#columns, this.#level);
+    const input = { types: this.output, keys: this.#columns };
+    this.#overflow = new HashSpill(this.#context, this.#level, input, input);
   }
 
   #probe(): ValueOrPromise<Batch | null> {

@@ -42,6 +42,5 @@ export function compileMarkOptions({ left, right }: NonNullable<PhysicalApply['k
     leftKeys: left.map(compileExpression),
     rightKeys: right.map(compileExpression),
     markType: { ...fieldTypes.boolean(), nullable: true },
-    nullAware: true,
   };
 }

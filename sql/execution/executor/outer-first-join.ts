@@ -15,8 +15,7 @@ export function hashJoin(
   { locks, evaluation }: ExecutionContext,
   isLeftOuter: boolean,
 ): Operator {
-  if (locks === undefined || !isLeftOuter || options.kind === 'right')
-    return new HashJoin(left, right, options, evaluation);
+  if (locks === undefined || !isLeftOuter) return new HashJoin(left, right, options, evaluation);
   const outer = new ReadAhead(left);
   return new HashJoin(outer, new After(outer, right), options, evaluation);
 }

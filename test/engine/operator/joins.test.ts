@@ -13,7 +13,7 @@ async function join(kind: JoinKind, extra: Partial<JoinOptions> = {}) {
   return rows.sort((a, b) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1));
 }
 
-test('inner, left and right joins', async () => {
+test('inner and left joins', async () => {
   const matches = [
     [1, 10, 1, 100],
     [1, 10, 1, 101],
@@ -26,7 +26,6 @@ test('inner, left and right joins', async () => {
     matches[2],
     [null, 30, null, null],
   ]);
-  assert.deepEqual(await join('right'), [...matches, [null, null, 7, 700]]);
 });
 
 test('a residual condition decides matches of outer and semi joins', async () => {
@@ -62,7 +61,6 @@ test('a mark join answers the value of IN', async () => {
     leftKeys: [compiledColumn(0)],
     rightKeys: [compiledColumn(0)],
     markType: booleanType(),
-    nullAware: true,
   };
   assert.deepEqual(await rowsOf(new HashJoin(left(), ints([1], [null]), options, testContext())), [
     [1, 10, 1],

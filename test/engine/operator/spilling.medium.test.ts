@@ -227,11 +227,11 @@ test('distinct rows and sets', async () => {
 });
 
 test('joins of all kinds, with and without keys', async () => {
-  const kinds: readonly JoinKind[] = ['inner', 'left', 'right', 'semi', 'anti', 'null-aware anti', 'mark'];
+  const kinds: readonly JoinKind[] = ['inner', 'left', 'semi', 'anti', 'null-aware anti', 'mark'];
   const width = types.length;
   const residual = compilePredicate(call('>', column(0), { ...column(0), index: width } as ReturnType<typeof column>));
   for (const kind of kinds) {
-    const options = { kind, markType: bigintType(), nullAware: kind === 'mark' };
+    const options = { kind, markType: bigintType() };
     const keys = { leftKeys: [key(1), key(7)], rightKeys: [key(1), key(7)] };
     await check((context) => new HashJoin(table(0, 500), table(300, 900), { ...options, ...keys }, context));
     const none = { leftKeys: [], rightKeys: [], residual };
