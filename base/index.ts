@@ -29,6 +29,7 @@ export {
   encodeUint64,
   encodeUint64Halves,
   invertBytes,
+  readWord,
   skipBytes,
 } from './codec/memcomparable.ts';
 export { readUvarint, uvarintLength, writeUvarint } from './codec/varint.ts';

@@ -109,7 +109,7 @@ export type { AssignmentTarget } from './expression/assignment/site.ts';
 export { converter } from './expression/cast/cast.ts';
 export { resolveCast, resolveCollate, resolveConvertUsing } from './expression/cast/explicit-cast.ts';
 export { castTo } from './expression/cast/implicit-cast.ts';
-export { textFunction, timeText } from './expression/cast/text-of.ts';
+export { textFunction } from './expression/cast/text-of.ts';
 export { asLocalTime, localTimeOperand, timestampBound } from './expression/cast/timestamp-comparison.ts';
 export { coercibilityOf } from './expression/collation-aggregation.ts';
 export { type Comparator, comparatorOf, nullsFirst, sortComparatorOf } from './expression/compare.ts';
@@ -221,7 +221,6 @@ export { type HoldingContext, SpillableRowBuffer } from './operator/row-buffer.t
 export { RowByRow } from './operator/row-by-row.ts';
 export { SetOperation, type SetOperationOptions } from './operator/set-operation.ts';
 export { Sort } from './operator/sort.ts';
-export type { SortItem } from './operator/sort-key.ts';
 export { BatchSpillFile } from './operator/spill-file.ts';
 export { Spool } from './operator/spool.ts';
 export { StreamingAggregation } from './operator/streaming-aggregation.ts';
@@ -332,6 +331,7 @@ export {
   type ParsedTime,
   parseTime,
   timeFromNumber,
+  timeText,
   timeToNumber,
 } from './types/time-value.ts';
 export { findTimeZone, type TimeZone, UTC } from './types/time-zone.ts';

@@ -75,7 +75,7 @@ export function encodeUint64Halves(high: number, low: number): string {
   return words(high, low);
 }
 
-function readWord(encoded: string, at: number): number {
+export function readWord(encoded: string, at: number): number {
   return (
     ((encoded.charCodeAt(at) << 24) |
       (encoded.charCodeAt(at + 1) << 16) |

@@ -20,6 +20,7 @@ import {
   encodeUint64,
   encodeUint64Halves,
   invertBytes,
+  readWord,
   skipBytes,
 } from '../../base/index.ts';
 import { DateTime } from '../types/date-time.ts';
@@ -27,7 +28,8 @@ import type { Datum } from '../types/datum.ts';
 import type { Decimal } from '../types/decimal.ts';
 import type { FieldType } from '../types/field-type.ts';
 import { decimalBinarySize, decodeDecimalBinary, encodeDecimalBinary } from './decimal-binary.ts';
-import { binaryToBytes, binaryToText, bytesToBinary, textToBinary } from './text-bytes.ts';
+import { NANOS_PER_MICRO } from './row-format.ts';
+import { binaryStringOf, binaryToText, bytesOfBinaryString, textToBinary } from './text-bytes.ts';
 
 export const NULL_FLAG = '\x00';
 const BYTES_FLAG = '\x01';
@@ -38,8 +40,6 @@ const DECIMAL_FLAG = '\x06';
 const DURATION_FLAG = '\x07';
 /** A flag and eight bytes. */
 export const INT_PART_BYTES = 9;
-
-const NANOS_PER_MICRO = 1000;
 
 /** Returns whether strings of this type cannot be recovered from a key, and must also be stored in the value. */
 export function needsRestoredData(type: FieldType): boolean {
@@ -66,7 +66,7 @@ export function encodeKeyDatum(value: Datum, type: FieldType): string {
     case 'string':
       return BYTES_FLAG + encodeBytes(textKey(value as string, type));
     case 'bytes':
-      return BYTES_FLAG + encodeBytes(bytesToBinary(value as Uint8Array));
+      return BYTES_FLAG + encodeBytes(binaryStringOf(value as Uint8Array));
     case 'datetime': {
       const time = value as DateTime;
       return UINT_FLAG + encodeUint64Halves(time.packedHigh, time.packedLow);
@@ -117,7 +117,7 @@ export function decodeKeyDatum(key: string, at: number, type: FieldType): Decode
       return { value: Number(decodeInt64(key, body)) / NANOS_PER_MICRO, end: body + 8 };
     case BYTES_FLAG: {
       const { value, end } = decodeBytes(key, body);
-      return { value: type.class === 'bytes' ? binaryToBytes(value) : binaryToText(value), end };
+      return { value: type.class === 'bytes' ? bytesOfBinaryString(value) : binaryToText(value), end };
     }
     case DECIMAL_FLAG: {
       const precision = key.charCodeAt(body);
@@ -133,16 +133,6 @@ export function decodeKeyDatum(key: string, at: number, type: FieldType): Decode
 function decodeUnsigned(key: string, at: number, type: FieldType): Datum {
   if (type.class !== 'datetime') return decodeUint64Int(key, at);
   return DateTime.fromPacked(readWord(key, at), readWord(key, at + 4));
-}
-
-function readWord(key: string, at: number): number {
-  return (
-    ((key.charCodeAt(at) << 24) |
-      (key.charCodeAt(at + 1) << 16) |
-      (key.charCodeAt(at + 2) << 8) |
-      key.charCodeAt(at + 3)) >>>
-    0
-  );
 }
 
 /** Decodes one index part, and returns it with its end offset in `key`. */

@@ -14,10 +14,10 @@ export function binaryToText(binary: string): string {
   return NON_ASCII.test(binary) ? Buffer.from(binary, 'latin1').toString('utf8') : binary;
 }
 
-export function bytesToBinary(bytes: Uint8Array): string {
+export function binaryStringOf(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1');
 }
 
-export function binaryToBytes(binary: string): Uint8Array {
+export function bytesOfBinaryString(binary: string): Uint8Array {
   return Buffer.from(binary, 'latin1');
 }

@@ -50,15 +50,9 @@ function selectInSteps(
     const input = rows === undefined ? batch : columnsAt(batch, step.columns, rows);
     const passing = step.select(input, context);
     if (passing.length === 0) return passing;
-    if (passing.length < input.length) rows = rows === undefined ? passing : rowsAt(rows, passing);
+    if (passing.length < input.length) rows = rows === undefined ? passing : gatherValues(rows, passing);
   }
   return rows ?? allRows(batch.length);
-}
-
-function rowsAt(rows: Selection, places: Selection): Selection {
-  const found = new Array<number>(places.length);
-  for (let i = 0; i < found.length; i++) found[i] = rows[places[i]!]!;
-  return found;
 }
 
 /** Gathers `rows` of the wanted columns. The other columns are left unchanged, because the step does not read them. */

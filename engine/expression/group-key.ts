@@ -4,13 +4,13 @@
  */
 
 import type { Collation } from '../charset/collation.ts';
+import { binaryStringOf } from '../encoding/text-bytes.ts';
 import type { DateTime } from '../types/date-time.ts';
 import type { Datum } from '../types/datum.ts';
 import type { Decimal } from '../types/decimal.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Json } from '../types/json.ts';
 import { jsonGroupKey } from './json/group-key-json.ts';
-import { binaryStringOf } from './text/binary-string.ts';
 
 export type GroupKey = number | bigint | string;
 

@@ -3,6 +3,7 @@
  * the rules.
  */
 
+import { binaryStringOf, bytesOfBinaryString } from '../encoding/text-bytes.ts';
 import type { Datum } from '../types/datum.ts';
 import { castTo } from './cast/implicit-cast.ts';
 import { castToTextWhole } from './cast/lossless-cast.ts';
@@ -21,7 +22,6 @@ import type { EvaluationContext } from './evaluation-context.ts';
 import type { CallExpression, Expression } from './expression.ts';
 import type { FunctionTraits } from './function-traits.ts';
 import { withNullable } from './result-types.ts';
-import { binaryStringOf, bytesOfBinaryString } from './text/binary-string.ts';
 
 export interface ScalarSpec<K extends readonly ArgumentKind[]> {
   readonly name: string;
@@ -157,24 +157,13 @@ function resolveWithKinds(
       ? castToTextWhole(arg, shape.collation)
       : castTo(arg, kindOf(i), shape.collation),
   );
-  const answer: ResultShape | { type: ResultShape['type'] } =
-    typeof rule === 'function'
-      ? shapeOfAnswer(
-          rule({
-            args: converted,
-            originals: args,
-            collation: shape.collation,
-            coercibility: shape.coercibility,
-            options,
-          }),
-        )
-      : { type: rule };
-  const coercibility = 'coercibility' in answer && answer.coercibility !== undefined ? answer.coercibility : undefined;
+  const answer = typeof rule === 'function' ? rule({ args: converted, originals: args, ...shape, options }) : rule;
+  const { type, coercibility } = shapeOfAnswer(answer);
   return {
     kind: 'call',
     name,
     args: converted,
-    type: answer.type,
+    type,
     coercibility: coercibility ?? (texts.length > 0 ? shape.coercibility : undefined),
   };
 }

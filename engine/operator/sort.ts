@@ -6,8 +6,7 @@ import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import type { Operator } from './operator.ts';
 import { drain } from './pull.ts';
-import type { SortItem } from './sort-key.ts';
-import { KeyedRows, SortedRows } from './sorted-rows.ts';
+import { KeyedRows, SortedRows, type SortItem } from './sorted-rows.ts';
 
 export class Sort implements Operator {
   readonly output: readonly FieldType[];

@@ -14,7 +14,6 @@ import type { Batch } from '../vector/batch.ts';
 import { batchBytes, MAX_BATCH_ROWS, RowStore, sliceBatch } from '../vector/row-store.ts';
 import { KeyOrder, MAX_SORTED_ROWS } from './key-order.ts';
 import { gatherColumns, mergeRuns, rowOrder, type SortedRun } from './merge.ts';
-import type { SortItem } from './sort-key.ts';
 import { BatchSpillFile } from './spill-file.ts';
 
 /** The size of a run whose rows may need full comparisons, which takes a few milliseconds to sort. */
@@ -25,6 +24,11 @@ const MAX_ADDED_BYTES = 4 * 1024 * 1024;
 
 /** The estimated heap overhead of sorting one row. */
 const ORDER_BYTES = 20;
+
+export interface SortItem {
+  readonly expression: CompiledExpression;
+  readonly descending: boolean;
+}
 
 /** Appends the computed sort keys to rows as additional columns. */
 export class KeyedRows {

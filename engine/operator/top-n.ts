@@ -14,8 +14,7 @@ import type { FoundRows } from './limit.ts';
 import type { Operator } from './operator.ts';
 import { drain } from './pull.ts';
 import type { RowBound } from './row-bound.ts';
-import type { SortItem } from './sort-key.ts';
-import { KeyedRows, SortedRows } from './sorted-rows.ts';
+import { KeyedRows, SortedRows, type SortItem } from './sorted-rows.ts';
 
 /** A larger limit uses a full sort. */
 const MAX_KEPT_ROWS = MAX_SORTED_ROWS / 4;

@@ -1,6 +1,6 @@
 /** The UNION ALL operator, which concatenates several inputs with equal column types. */
 
-import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
+import { isPromise, type ValueOrPromise } from '../../base/index.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import type { Operator } from './operator.ts';
@@ -38,9 +38,6 @@ export class UnionAll implements Operator {
   }
 
   close(): ValueOrPromise<void> {
-    return chain(
-      forEachSequentially(this.#inputs, (input) => input.close()),
-      () => undefined,
-    );
+    return forEachSequentially(this.#inputs, (input) => input.close());
   }
 }

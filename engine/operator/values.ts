@@ -27,10 +27,6 @@ export class Values implements Operator {
     const end = Math.min(this.#position + MAX_BATCH_ROWS, this.#rows.length);
     const count = end - this.#position;
     if (count === 0) return null;
-    if (this.output.length === 0) {
-      this.#position = end;
-      return { length: count, columns: [] };
-    }
     const store = new RowStore(this.output);
     while (this.#position < end) store.appendRow(this.#rows[this.#position++]!);
     return store.view();

@@ -16,7 +16,7 @@ import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import { plainVector, rowAt, sliceBatch } from '../vector/row-store.ts';
 import { firstGroup } from './hash-aggregation.ts';
-import { rowOrder, type SortItem, sortKeys } from './sort-key.ts';
+import { KeyedRows, type SortItem } from './sorted-rows.ts';
 
 export interface CompiledWindowFunction {
   readonly name: string;
@@ -58,11 +58,10 @@ export class Partition {
     const start = new Array<number>(length).fill(0);
     const end = new Array<number>(length).fill(length);
     if (orderBy.length > 0) {
-      const order = rowOrder(
-        orderBy,
-        orderBy.map((item) => sortKeys(item, rows, context)),
-      );
-      for (let i = 1; i < length; i++) start[i] = order(i - 1, i) === 0 ? start[i - 1]! : i;
+      const types = rows.columns.map(({ type }) => type);
+      const keyed = new KeyedRows(types, orderBy, context);
+      const keys = keyed.with(rows);
+      for (let i = 1; i < length; i++) start[i] = keyed.order.compare(keys, i - 1, keys, i) === 0 ? start[i - 1]! : i;
       for (let i = length - 2; i >= 0; i--) end[i] = start[i + 1] === start[i] ? end[i + 1]! : i + 1;
     }
     this.peerStart = start;

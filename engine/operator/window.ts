@@ -13,7 +13,7 @@ import { batchBytes, MAX_BATCH_ROWS, plainVector, RowStore, sliceBatch } from '.
 import type { Operator } from './operator.ts';
 import { forEachSequentially, pull } from './pull.ts';
 import { isRunning, Neighbours, RunningWindow } from './running-window.ts';
-import type { SortItem } from './sort-key.ts';
+import type { SortItem } from './sorted-rows.ts';
 import { type CompiledWindowFunction, computeWindow, Partition } from './window-partition.ts';
 
 export interface WindowOptions {

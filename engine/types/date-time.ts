@@ -327,6 +327,6 @@ function dateOfDay(dayNumber: number): number {
   return lastDate;
 }
 
-function daysInYear(year: number): number {
+export function daysInYear(year: number): number {
   return isLeapYear(year) ? 366 : 365;
 }

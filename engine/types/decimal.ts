@@ -95,15 +95,6 @@ export class Decimal {
     return product.scale > MAX_DECIMAL_SCALE ? product.round(MAX_DECIMAL_SCALE) : product;
   }
 
-  /** Returns the quotient, rounded half away from zero to `scale` digits, or undefined if the divisor is zero. */
-  div(other: Decimal, scale: number): Decimal | undefined {
-    if (other.coefficient === 0) return undefined;
-    const shift = scale - this.scale + other.scale;
-    const dividend = BigInt(this.coefficient) * power(Math.max(shift, 0));
-    const divisor = BigInt(other.coefficient) * power(Math.max(-shift, 0));
-    return new Decimal(roundedQuotient(dividend, divisor), scale);
-  }
-
   /** Returns the remainder with the sign of the dividend, or undefined if the divisor is zero. */
   mod(other: Decimal): Decimal | undefined {
     if (other.coefficient === 0) return undefined;

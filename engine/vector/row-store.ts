@@ -77,8 +77,8 @@ export function plainVector(type: FieldType, values: Datum[]): Vector {
   return { kind: 'plain', type, values };
 }
 
-export function gatherValues(values: readonly Datum[], rows: ArrayLike<number>): Datum[] {
-  const result = new Array<Datum>(rows.length);
+export function gatherValues<T extends Datum>(values: readonly T[], rows: ArrayLike<number>): T[] {
+  const result = new Array<T>(rows.length);
   for (let i = 0; i < rows.length; i++) result[i] = values[rows[i]!]!;
   return result;
 }

@@ -4,6 +4,7 @@
  */
 
 import { cooperativeSort, type YieldPoint } from '../../../base/index.ts';
+import { binaryStringOf, bytesOfBinaryString } from '../../encoding/text-bytes.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Datum } from '../../types/datum.ts';
 import type { FieldType } from '../../types/field-type.ts';
@@ -18,7 +19,6 @@ import { reportDataError } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { Expression } from '../expression.ts';
 import { compositeKey, type GroupKey, groupKeyOf } from '../group-key.ts';
-import { binaryStringOf, bytesOfBinaryString } from '../text/binary-string.ts';
 import { type Accumulator, type DistinctValues, NO_GROUP } from './accumulator.ts';
 
 /** Forwards each distinct combination of arguments once per group. Rows with a NULL argument are skipped. */

@@ -1,7 +1,7 @@
 /** Assignment to integer, DECIMAL and floating-point columns, with MySQL's rounding, clamping and warnings. */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
-import { type DateTime, MICROS_PER_SECOND, roundMicros, truncateMicros } from '../../types/date-time.ts';
+import { type DateTime, roundMicros, truncateMicros } from '../../types/date-time.ts';
 import { canonicalInt, type Datum } from '../../types/datum.ts';
 import { Decimal, parseDecimalPrefix } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
@@ -9,6 +9,8 @@ import { INTEGER_BYTES, type IntegerName, UNSPECIFIED_SCALE } from '../../types/
 import type { Json } from '../../types/json.ts';
 import { restIsSpace } from '../../types/number-parse.ts';
 import { timeToNumber } from '../../types/time-value.ts';
+import { temporalDecimal } from '../cast/cast.ts';
+import { REAL_PREFIX, roundHalfEven } from '../cast/number-text.ts';
 import { textFunction } from '../cast/text-of.ts';
 import { type Assignment, isStrict, noteTruncation, report, type Site, shown } from './site.ts';
 
@@ -78,13 +80,11 @@ function inSeconds(micros: number, { context }: Site): number {
 
 /** Rounds half to even. A double beyond 64 bits becomes an integer outside the range of every column. */
 function wholeOfReal(value: number): number | bigint {
-  const floor = Math.floor(value);
-  const rest = value - floor;
-  const whole = rest > 0.5 || (rest === 0.5 && floor % 2 !== 0) ? floor + 1 : floor;
+  const whole = roundHalfEven(value);
   return Number.isSafeInteger(whole) ? whole + 0 : BigInt(whole);
 }
 
-function hexNumber(bytes: Uint8Array): number | bigint {
+export function hexNumber(bytes: Uint8Array): number | bigint {
   let value = 0n;
   for (const byte of bytes) value = (value << 8n) | BigInt(byte);
   return canonicalInt(value);
@@ -104,25 +104,13 @@ function exactNumber(from: FieldType): (value: Value, site: Site) => Decimal {
     case 'real':
       return (value) => Decimal.fromDouble(value as number);
     case 'datetime':
-      if (from.name === 'date') return (value) => Decimal.fromInt((value as DateTime).toDateNumber());
-      return (value) => {
-        const time = value as DateTime;
-        return withFraction(time.toNumber(), time.microsecond, from.scale);
-      };
     case 'time':
-      return (value) => {
-        const micros = value as number;
-        return withFraction(timeToNumber(micros), micros % MICROS_PER_SECOND, from.scale);
-      };
+      return temporalDecimal(from);
     case 'json':
       return jsonNumber;
     default:
       return (value) => Decimal.fromInt(value as number | bigint);
   }
-}
-
-function withFraction(whole: number, micros: number, fsp: number): Decimal {
-  return Decimal.fromInt(whole).add(new Decimal(micros, 6)).truncate(fsp);
 }
 
 function jsonNumber(value: Value, site: Site): Decimal {
@@ -237,8 +225,6 @@ function roundReal(value: number, scale: number): number {
   const rest = shifted - floor;
   return (rest > 0.5 || (rest === 0.5 && floor % 2 !== 0) ? floor + 1 : floor) / factor;
 }
-
-const REAL_PREFIX = /^[ \t\n\v\f\r]*[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?/;
 
 function realOfText(text: string, site: Site): number {
   const match = REAL_PREFIX.exec(text);

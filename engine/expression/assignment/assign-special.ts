@@ -9,6 +9,7 @@ import type { FieldType } from '../../types/field-type.ts';
 import { restIsSpace } from '../../types/number-parse.ts';
 import { textFunction } from '../cast/text-of.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
+import { hexNumber } from './assign-number.ts';
 import { type Assignment, report, type Site, shown } from './site.ts';
 
 type Value = Exclude<Datum, null>;
@@ -74,7 +75,7 @@ export function assignYear(from: FieldType, isHexLiteral: boolean): Assignment {
     case 'time':
       return (_value, site) => statementYear(site.context);
     case 'bytes':
-      if (isHexLiteral) return (value, site) => yearInRange(hexYear(value as Uint8Array), false, site) ?? 0;
+      if (isHexLiteral) return (value, site) => yearInRange(Number(hexNumber(value as Uint8Array)), false, site) ?? 0;
       break;
     case 'int':
     case 'enum':
@@ -93,12 +94,6 @@ export function assignYear(from: FieldType, isHexLiteral: boolean): Assignment {
   }
   const text = textFunction(from);
   return (value, site) => yearOfText(text(value), (given) => shown(value, given), site);
-}
-
-function hexYear(bytes: Uint8Array): number {
-  let value = 0;
-  for (const byte of bytes) value = value * 256 + byte;
-  return value;
 }
 
 function statementYear(context: EvaluationContext): number {

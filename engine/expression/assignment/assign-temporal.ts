@@ -14,15 +14,15 @@ import {
 import type { Datum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
-import type { Json, JsonTemporal } from '../../types/json.ts';
-import { clampTime, parseTime, timeFromNumber } from '../../types/time-value.ts';
+import type { Json } from '../../types/json.ts';
+import { clampTime, type ParsedTime, parseTime, timeFromNumber } from '../../types/time-value.ts';
+import { splitDecimal, temporalOf } from '../cast/temporal-cast.ts';
 import { textFunction } from '../cast/text-of.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import { type Assignment, isStrict, note, report, type Site, shown, storableDates } from './site.ts';
 
 type Value = Exclude<Datum, null>;
 
-const MICRO_DIGITS = 6;
 /** Numbers at least this large are read as a date with a time. */
 const FIRST_DATETIME_NUMBER = 10_000_000_000;
 const MAX_DATETIME_NUMBER = 99_991_231_235_959;
@@ -107,7 +107,7 @@ function isNearlyDate(text: string): boolean {
 }
 
 function fromNumber(number: Decimal, text: string, finish: Finish, site: Site): Datum {
-  const { whole, micros } = splitNumber(number, site.context.sqlMode.timeTruncateFractional);
+  const { whole, micros } = splitDecimal(site.context, number);
   const parsed = number.sign < 0 ? undefined : dateTimeFromNumber(whole, storedDates(site));
   if (parsed === undefined) {
     reportFault(number.sign < 0 || whole > MAX_DATETIME_NUMBER ? 'out of range' : 'truncated', text, site);
@@ -121,19 +121,6 @@ function fromNumber(number: Decimal, text: string, finish: Finish, site: Site): 
 function decimalOf(value: Value, from: FieldType): Decimal {
   if (value instanceof Decimal) return value;
   return from.class === 'real' ? Decimal.fromDouble(value as number) : Decimal.fromInt(value as number | bigint);
-}
-
-function splitNumber(number: Decimal, truncates: boolean): { readonly whole: number; readonly micros: number } {
-  const rounded = truncates ? number.truncate(MICRO_DIGITS) : number.round(MICRO_DIGITS);
-  const whole = rounded.truncate(0);
-  return { whole: whole.toNumber(), micros: Math.abs(Number(rounded.sub(whole).round(MICRO_DIGITS).coefficient)) };
-}
-
-function temporalOf(value: Json): JsonTemporal | undefined {
-  const { root } = value;
-  return root !== null && typeof root === 'object' && 'kind' in root && 'value' in root
-    ? (root as JsonTemporal)
-    : undefined;
 }
 
 function localDay(context: EvaluationContext): DateTime {
@@ -202,7 +189,7 @@ export function assignTime(from: FieldType, to: FieldType): Assignment {
     case 'decimal': {
       const text = textFunction(from);
       return (value, site) => {
-        const { whole, micros } = splitNumber(decimalOf(value, from), site.context.sqlMode.timeTruncateFractional);
+        const { whole, micros } = splitDecimal(site.context, decimalOf(value, from));
         const parsed = timeFromNumber(whole);
         if (whole >= FIRST_DATETIME_NUMBER && parsed?.outOfRange === false) {
           note(site, faultError('truncated', text(value), site));
@@ -237,8 +224,6 @@ export function assignTime(from: FieldType, to: FieldType): Assignment {
     }
   }
 }
-
-type ParsedTime = NonNullable<ReturnType<typeof parseTime>>;
 
 function withMicros(parsed: ParsedTime, micros: number): ParsedTime {
   return parsed.outOfRange ? parsed : { ...parsed, value: parsed.value + micros };

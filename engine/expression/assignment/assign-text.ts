@@ -10,6 +10,7 @@ import { type FieldType, isBitString } from '../../types/field-type.ts';
 import { characterCount, TEXT_BYTES } from '../../types/field-types.ts';
 import { doubleCastText, doubleTextInWidth } from '../../types/number-text.ts';
 import { textFunction } from '../cast/text-of.ts';
+import { takeCodePoints } from '../text/code-points.ts';
 import { type Assignment, isStrict, noteTruncation, report, type Site } from './site.ts';
 
 /** Returns the capacity of a TEXT or BLOB type in bytes, or undefined for the types with a declared length. */
@@ -104,16 +105,8 @@ function fitCharacters(value: string, to: FieldType, site: Site): string {
   const fitted =
     value.length <= to.length || characterCount(value) <= to.length
       ? value
-      : cutText(value, takeCharacters(value, to.length), to, site);
+      : cutText(value, takeCodePoints(value, to.length), to, site);
   return to.name === 'char' ? trimEndSpaces(fitted) : fitted;
-}
-
-function takeCharacters(value: string, count: number): string {
-  let at = 0;
-  for (let taken = 0; taken < count && at < value.length; taken++) {
-    at += (value.codePointAt(at) ?? 0) > 0xffff ? 2 : 1;
-  }
-  return value.slice(0, at);
 }
 
 function fitBytes(value: string, to: FieldType, limit: number, site: Site): string {

@@ -5,12 +5,14 @@
 
 import { inWholeUnits } from '../../charset/charset.ts';
 import { replaceUnmappedCodes } from '../../charset/unmapped-codes.ts';
+import { bytesOfBinaryString } from '../../encoding/text-bytes.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { type DateTime, MICROS_PER_SECOND, roundMicros } from '../../types/date-time.ts';
 import { canonicalInt, type Datum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
 import { type FieldType, isBitString } from '../../types/field-type.ts';
 import { Json } from '../../types/json.ts';
+import { timeToNumber } from '../../types/time-value.ts';
 import { lift1 } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import { reportDataError, reportTruncated } from '../diagnostics.ts';
@@ -19,7 +21,6 @@ import type { CallExpression, Expression } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
 import { compareJson } from '../json/compare-json.ts';
 import { printExpression } from '../print.ts';
-import { bytesOfBinaryString } from '../text/binary-string.ts';
 import { jsonConverter, jsonNodeOf, jsonToDecimal, jsonToReal } from './json-cast.ts';
 import {
   asSigned,
@@ -127,7 +128,7 @@ function toInt(source: Expression, unsigned: boolean): Converter {
           };
     case 'time':
       return (_context, value) => {
-        const number = timeNumber(roundMicros(value as number, 0));
+        const number = timeToNumber(roundMicros(value as number, 0));
         return unsigned ? asUnsigned(number) : number;
       };
     case 'enum':
@@ -172,13 +173,6 @@ function realToInt(source: Expression, unsigned: boolean): Converter {
   };
 }
 
-/** Returns a TIME as the signed number hhmmss. */
-function timeNumber(micros: number): number {
-  const seconds = Math.floor(Math.abs(micros) / MICROS_PER_SECOND);
-  const number = Math.floor(seconds / 3600) * 10_000 + (Math.floor(seconds / 60) % 60) * 100 + (seconds % 60);
-  return micros < 0 ? 0 - number : number;
-}
-
 function toReal(source: Expression, to: FieldType): Converter {
   const convert = toDouble(source);
   if (to.name !== 'float') return convert;
@@ -219,23 +213,21 @@ function toDouble(source: Expression): Converter {
   }
 }
 
-function temporalDecimal(from: FieldType): (value: Exclude<Datum, null>) => Decimal {
+/** Returns the conversion of a date or time to the number that its digits form. */
+export function temporalDecimal(from: FieldType): (value: Exclude<Datum, null>) => Decimal {
   const { scale } = from;
   if (from.class === 'time') {
     return (value) => {
-      const whole = timeNumber(value as number);
-      const fraction = Math.abs(value as number) % MICROS_PER_SECOND;
-      return withFraction(whole, fraction, (value as number) < 0, scale);
+      const micros = value as number;
+      return withFraction(timeToNumber(micros), micros % MICROS_PER_SECOND, scale);
     };
   }
   if (from.name === 'date') return (value) => Decimal.fromInt((value as DateTime).toDateNumber());
-  return (value) => withFraction((value as DateTime).toNumber(), (value as DateTime).microsecond, false, scale);
+  return (value) => withFraction((value as DateTime).toNumber(), (value as DateTime).microsecond, scale);
 }
 
-function withFraction(whole: number, microsecond: number, negative: boolean, scale: number): Decimal {
-  const exact = new Decimal(microsecond, 6);
-  const fraction = negative ? exact.negate() : exact;
-  return Decimal.fromInt(whole).add(fraction).truncate(scale);
+function withFraction(whole: number, micros: number, fsp: number): Decimal {
+  return Decimal.fromInt(whole).add(new Decimal(micros, 6)).truncate(fsp);
 }
 
 function toDecimal(source: Expression): Converter {

@@ -4,6 +4,7 @@
  */
 
 import type { Collation } from '../../charset/collation.ts';
+import { binaryStringOf } from '../../encoding/text-bytes.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { type DateTime, roundMicros, truncateMicros } from '../../types/date-time.ts';
 import type { Datum } from '../../types/datum.ts';
@@ -16,7 +17,6 @@ import type { CallExpression, Coercibility, Expression } from '../expression.ts'
 import { isDateSum, isTemporalSum } from '../functions/arithmetic-types.ts';
 import { printExpression } from '../print.ts';
 import { byteLength, datetimeType, stringType, textLength, withNullable, yearType } from '../result-types.ts';
-import { binaryStringOf } from '../text/binary-string.ts';
 import { codePointLength, takeCodePoints } from '../text/code-points.ts';
 import { castDefinition, converter } from './cast.ts';
 import {

@@ -4,6 +4,7 @@
  */
 
 import type { Collation } from '../../charset/collation.ts';
+import { binaryStringOf } from '../../encoding/text-bytes.ts';
 import type { FieldType, TypeClass } from '../../types/field-type.ts';
 import { jsonCollation } from '../collation-aggregation.ts';
 import type { ArgumentKind } from '../definition.ts';
@@ -23,16 +24,20 @@ import {
   timeType,
   withNullable,
 } from '../result-types.ts';
-import { binaryStringOf } from '../text/binary-string.ts';
+
+/** Returns a call of an internal conversion, which is NULL if its argument is. */
+export function conversionNode(name: string, expression: Expression, type: FieldType): CallExpression {
+  return { kind: 'call', name, args: [expression], type: withNullable(type, expression.type.nullable) };
+}
 
 /** Wraps the expression in a cast unconditionally. */
 export function castNode(expression: Expression, type: FieldType): CallExpression {
-  return { kind: 'call', name: 'cast', args: [expression], type: withNullable(type, expression.type.nullable) };
+  return conversionNode('cast', expression, type);
 }
 
 /** Unlike CAST(… AS DECIMAL), keeps the digits that the value has. */
 function toDecimalNode(expression: Expression, type: FieldType): Expression {
-  return { kind: 'call', name: 'to decimal', args: [expression], type: withNullable(type, expression.type.nullable) };
+  return conversionNode('to decimal', expression, type);
 }
 
 /** Converts a string that holds a date or time to the number formed by its digits. */
@@ -51,12 +56,7 @@ export function withDateOfToday(expression: Expression): Expression {
 
 /** Unlike CAST(… AS JSON), turns a string into a JSON string instead of parsing it. */
 function toJsonNode(expression: Expression): Expression {
-  return {
-    kind: 'call',
-    name: 'to json',
-    args: [expression],
-    type: withNullable(jsonType(), expression.type.nullable),
-  };
+  return conversionNode('to json', expression, jsonType());
 }
 
 /** Casts an argument to the representation that a function expects. `collation` applies to the kind `text`. */

@@ -1,6 +1,7 @@
 /** Casts between JSON and the other type classes. */
 
 import { defined } from '../../../base/index.ts';
+import { bytesOfBinaryString } from '../../encoding/text-bytes.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { geoJson } from '../../geometry/geojson.ts';
 import { readGeometry } from '../../geometry/wkb.ts';
@@ -14,7 +15,6 @@ import { reportDataError } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { Expression } from '../expression.ts';
 import { parseJsonText } from '../json/parse-json.ts';
-import { bytesOfBinaryString } from '../text/binary-string.ts';
 import { textFunction } from './text-of.ts';
 
 type Value = Exclude<Datum, null>;

@@ -9,7 +9,7 @@ import { reportTruncated } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 
 const INT_PREFIX = /^[ \t\n\v\f\r]*([+-]?\d+)/;
-const REAL_PREFIX = /^[ \t\n\v\f\r]*[+-]?(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?/;
+export const REAL_PREFIX = /^[ \t\n\v\f\r]*[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?/;
 const REST_IS_SPACE = /^[ \t\n\v\f\r]*$/;
 export const INT64_MAX = 9223372036854775807n;
 export const INT64_MIN = -9223372036854775808n;

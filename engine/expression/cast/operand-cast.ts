@@ -24,8 +24,9 @@ import { IMMUTABLE } from '../function-traits.ts';
 import { isTextual } from '../functions/type-groups.ts';
 import { bigintType, datetimeType, decimalType, doubleType, timeType, withNullable } from '../result-types.ts';
 import { type Converter, castDefinition, converter } from './cast.ts';
+import { conversionNode } from './implicit-cast.ts';
 import { decimalOfText, realOfText } from './number-text.ts';
-import { statementDateTime, textToDateTime } from './temporal-cast.ts';
+import { splitDecimal, statementDateTime, textToDateTime } from './temporal-cast.ts';
 import { textFunction } from './text-of.ts';
 
 /** Returns whether the expression has the same value for every row of one execution. */
@@ -59,33 +60,29 @@ function isOutOfRange(expression: Expression, { unsigned }: FieldType): boolean 
   return (unsigned ? BigInt.asUintN(64, value) : BigInt.asIntN(64, value)) !== value;
 }
 
-function node(name: string, expression: Expression, type: FieldType): Expression {
-  return { kind: 'call', name, args: [expression], type: withNullable(type, expression.type.nullable) };
-}
-
 /** Converts a string that is compared with a BIGINT or DECIMAL, keeping all of its digits. */
 export function exactNumber(expression: Expression): Expression {
-  return node('exact number', expression, decimalType(65, 30));
+  return conversionNode('exact number', expression, decimalType(65, 30));
 }
 
 /** Converts a number or string that is compared with a YEAR column, so that 98 means 1998. */
 export function fixedYear(expression: Expression): Expression {
-  return node('fixed year', expression, bigintType());
+  return conversionNode('fixed year', expression, bigintType());
 }
 
 /** Converts a YEAR column that is compared with a date. As in MySQL, 2018 becomes 2018-00-00. */
 export function yearAsDate(expression: Expression): Expression {
-  return node('year as date', expression, datetimeType(0));
+  return conversionNode('year as date', expression, datetimeType(0));
 }
 
 /** Converts a literal that is compared with a DATE or DATETIME. An invalid date raises error 1525. */
 export function dateLiteral(expression: Expression, beside: FieldType): Expression {
-  return node(`${beside.name} literal`, expression, datetimeType(6));
+  return conversionNode(`${beside.name} literal`, expression, datetimeType(6));
 }
 
 /** Converts any other string that is compared with a DATE or DATETIME. An invalid date becomes the zero date. */
 export function comparedDate(expression: Expression, beside: FieldType): Expression {
-  return node(beside.name === 'date' ? 'compared date' : 'compared datetime', expression, datetimeType(6));
+  return conversionNode(beside.name === 'date' ? 'compared date' : 'compared datetime', expression, datetimeType(6));
 }
 
 const BEFORE_ALL_DATES = new DateTime(-1, 0);
@@ -95,17 +92,17 @@ const BEFORE_ALL_DATES = new DateTime(-1, 0);
  * order among the dates.
  */
 export function dateNumber(expression: Expression, beside: FieldType): Expression {
-  return node(beside.name === 'date' ? 'date number' : 'datetime number', expression, datetimeType(6));
+  return conversionNode(beside.name === 'date' ? 'date number' : 'datetime number', expression, datetimeType(6));
 }
 
 /** Like `dateNumber`, for a comparison with a TIME. */
 export function timeNumber(expression: Expression): Expression {
-  return node('time number', expression, timeType(6));
+  return conversionNode('time number', expression, timeType(6));
 }
 
 /** Converts a fixed string that is compared with a TIME. */
 export function fixedTime(expression: Expression): Expression {
-  return node('fixed time', expression, timeType(6));
+  return conversionNode('fixed time', expression, timeType(6));
 }
 
 /** Returns the date in a JSON value as a string of `type`, without quotes. It has a time only if the JSON value has one. */
@@ -115,7 +112,7 @@ export function dateTextOfJson(expression: Expression, type: FieldType): Express
 
 /** Rounds a double to the number of decimals that both sides of a comparison declare. */
 export function inFixedDigits(expression: Expression, digits: number): Expression {
-  return node('in fixed digits', expression, doubleType(digits));
+  return conversionNode('in fixed digits', expression, doubleType(digits));
 }
 
 /**
@@ -190,11 +187,9 @@ function placeAmongDates(number: number, isDate: boolean): DateTime {
  * Converts a decimal exactly, because a double cannot hold a date, a time and six fraction digits. Returns undefined
  * for an invalid date.
  */
-function exactDateTime({ sqlMode }: EvaluationContext, value: Decimal): DateTime | undefined {
-  const rounded = sqlMode.timeTruncateFractional ? value.truncate(6) : value.round(6);
-  const whole = rounded.truncate(0);
-  const date = whole.sign === 0 ? undefined : dateTimeFromNumber(whole.toNumber(), lenientDatesIn(sqlMode))?.value;
-  const micros = Math.abs(Number(rounded.sub(whole).round(6).coefficient));
+function exactDateTime(context: EvaluationContext, value: Decimal): DateTime | undefined {
+  const { whole, micros } = splitDecimal(context, value);
+  const date = whole === 0 ? undefined : dateTimeFromNumber(whole, lenientDatesIn(context.sqlMode))?.value;
   return date === undefined || micros === 0 ? date : date.plus(0, micros);
 }
 

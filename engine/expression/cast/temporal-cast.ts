@@ -92,10 +92,8 @@ function toDateTime(from: FieldType, to: FieldType): Converter {
     case 'json':
       return (context, value) => {
         const { root } = value as Json;
-        const temporal = root as JsonTemporal;
-        if (root !== null && typeof root === 'object' && 'kind' in root && temporal.value instanceof DateTime) {
-          return temporal.value;
-        }
+        const temporal = temporalOf(value as Json);
+        if (temporal?.value instanceof DateTime) return temporal.value;
         if (typeof root === 'string' && parseDateTime(root, LENIENT_DATES) !== undefined) {
           return textToDateTime(context, root);
         }
@@ -109,6 +107,13 @@ function toDateTime(from: FieldType, to: FieldType): Converter {
   }
 }
 
+export function temporalOf(value: Json): JsonTemporal | undefined {
+  const { root } = value;
+  return root !== null && typeof root === 'object' && 'kind' in root && 'value' in root
+    ? (root as JsonTemporal)
+    : undefined;
+}
+
 function numberToDateTime(context: EvaluationContext, number: number, micros: number, text: string): DateTime | null {
   const parsed = dateTimeFromNumber(number, dateRules(context));
   if (parsed === undefined) return incorrect(context, 'datetime', text);
@@ -118,7 +123,7 @@ function numberToDateTime(context: EvaluationContext, number: number, micros: nu
 }
 
 /** Splits off the fraction as microseconds. It is rounded half up, or truncated under TIME_TRUNCATE_FRACTIONAL. */
-function splitDecimal(
+export function splitDecimal(
   { sqlMode }: EvaluationContext,
   value: Decimal,
 ): { readonly whole: number; readonly micros: number } {
@@ -167,8 +172,8 @@ export function timeConverter(from: FieldType, _to: FieldType): Converter {
     case 'json':
       return (context, value) => {
         const { root } = value as Json;
-        const temporal = root as JsonTemporal;
-        if (root !== null && typeof root === 'object' && 'kind' in root && 'value' in root) {
+        const temporal = temporalOf(value as Json);
+        if (temporal !== undefined) {
           return typeof temporal.value === 'number' ? temporal.value : temporal.value.micros;
         }
         if (typeof root === 'string' && parseTime(root) !== undefined) return textToTime(context, root);

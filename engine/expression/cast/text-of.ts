@@ -1,12 +1,13 @@
 /** Formats values as strings according to their type, as CONCAT, CAST(… AS CHAR) and the text protocol need them. */
 
-import { clockText, type DateTime } from '../../types/date-time.ts';
+import { binaryStringOf } from '../../encoding/text-bytes.ts';
+import type { DateTime } from '../../types/date-time.ts';
 import type { Datum } from '../../types/datum.ts';
 import type { Decimal } from '../../types/decimal.ts';
 import { type FieldType, isBitString } from '../../types/field-type.ts';
 import { doubleCastText, fixedText, floatCastText } from '../../types/number-text.ts';
+import { timeText } from '../../types/time-value.ts';
 import { NOT_FIXED } from '../result-types.ts';
-import { binaryStringOf } from '../text/binary-string.ts';
 
 export type TextOf = (value: Exclude<Datum, null>) => string;
 
@@ -63,11 +64,6 @@ function intText(type: FieldType): TextOf {
   }
   if (type.zerofill) return (value) => String(value).padStart(type.length, '0');
   return String;
-}
-
-/** `[-]hhh:mm:ss[.ffffff]`. */
-export function timeText(micros: number, fsp: number): string {
-  return micros < 0 ? `-${clockText(-micros, fsp)}` : clockText(micros, fsp);
 }
 
 /** Returns the members of a SET value in declaration order, joined by commas. */

@@ -323,7 +323,7 @@ export function compareExpressions(
 
 function isNumberLike(call: CallExpression): boolean {
   const { class: typeClass } = call.args[0]!.type;
-  return typeClass !== 'string' && (typeClass === 'int' || typeClass === 'real' || typeClass === 'time');
+  return typeClass === 'int' || typeClass === 'real' || typeClass === 'time';
 }
 
 function compileComparison(

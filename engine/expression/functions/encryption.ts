@@ -1,5 +1,6 @@
 /** The encryption and compression functions: AES_ENCRYPT, AES_DECRYPT, COMPRESS, UNCOMPRESS and related ones. */
 
+import { binaryStringOf } from '../../encoding/text-bytes.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Datum } from '../../types/datum.ts';
 import { castTo } from '../cast/implicit-cast.ts';
@@ -11,7 +12,6 @@ import { DEPENDS_ON_SETTINGS, GENERATES_VALUES, IMMUTABLE } from '../function-tr
 import type { CipherRequest, KeyDerivation } from '../host-codecs.ts';
 import { bigintType, binaryCollation, byteLength, bytesType, withNullable } from '../result-types.ts';
 import { scalar } from '../scalar.ts';
-import { binaryStringOf } from '../text/binary-string.ts';
 import { validatePasswordStrength } from './password-strength.ts';
 
 const BLOCK = 16;

@@ -5,7 +5,7 @@
 
 import type { Datum } from '../../types/datum.ts';
 import { comparatorOf } from '../compare.ts';
-import { type CompiledNode, kernel2, liftRows, NO_ROW } from '../compiled-node.ts';
+import { type CompiledNode, lift1, liftRows, NO_ROW } from '../compiled-node.ts';
 import type { CallExpression } from '../expression.ts';
 import { type GroupKey, groupKeyOf } from '../group-key.ts';
 import { onceInExecution } from '../once-in-execution.ts';
@@ -21,14 +21,9 @@ export function compileIn(node: CallExpression, args: readonly CompiledNode[]): 
   const [value, ...items] = args as [CompiledNode, ...CompiledNode[]];
   const written = node.args.slice(1);
   if (items.length > FEW_ITEMS && written.every((item) => item.kind === 'constant')) {
-    return inConstants(
-      node,
-      value,
-      membership(
-        node,
-        written.map((item) => item.value),
-      ),
-    );
+    const constants = written.map((item) => item.value);
+    const test = membership(node, constants);
+    return lift1({ type: node.type, pure: true, quiet: true }, value, (_context, x: Datum) => test(x));
   }
   const compared = oneByOne(node, args);
   if (items.length <= FEW_ITEMS || compared.constant || !items.every((item) => item.constant)) return compared;
@@ -69,22 +64,4 @@ export function membership(node: CallExpression, list: readonly Datum[]): Member
   for (const item of list) if (item !== null) members.add(key(item));
   const otherwise = list.includes(null) ? null : 0;
   return (value) => (value === null ? null : members.has(key(value)) ? 1 : otherwise);
-}
-
-function inConstants(node: CallExpression, value: CompiledNode, test: Membership): CompiledNode {
-  const { row } = value;
-  return kernel2(
-    { type: node.type, pure: true, quiet: true },
-    value,
-    value,
-    (input, context) => test(row(input, context)),
-    {
-      both: (xs, _ys, result) => {
-        for (let i = 0; i < result.length; i++) result[i] = test(xs[i]!);
-      },
-      left: (_xs, constant, result) => {
-        result.fill(test(constant));
-      },
-    },
-  );
 }

@@ -4,6 +4,7 @@
 
 import type { Collation } from '../../charset/collation.ts';
 import { binaryCollation } from '../../charset/collations.ts';
+import { binaryStringOf } from '../../encoding/text-bytes.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Datum } from '../../types/datum.ts';
 import { castToText } from '../cast/implicit-cast.ts';
@@ -13,7 +14,6 @@ import type { FunctionDefinition } from '../definition.ts';
 import type { CallExpression, Expression } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
 import { booleanType, withNullable } from '../result-types.ts';
-import { binaryStringOf } from '../text/binary-string.ts';
 import { classMatcher } from '../text/class-matcher.ts';
 import { indexOfText } from '../text/find-characters.ts';
 import { ANY_CHARACTER, ANY_SEQUENCE, type Element, fitsPattern } from '../text/wildcards.ts';

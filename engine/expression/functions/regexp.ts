@@ -2,6 +2,7 @@
 
 import { TextBuilder } from '../../../base/index.ts';
 import type { Collation } from '../../charset/collation.ts';
+import { binaryStringOf, bytesOfBinaryString } from '../../encoding/text-bytes.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Datum } from '../../types/datum.ts';
 import type { FieldType } from '../../types/field-type.ts';
@@ -17,7 +18,6 @@ import type { Flags } from '../regex/pattern-reader.ts';
 import { type Found, Regex, type Search } from '../regex/regex.ts';
 import { replacementOf } from '../regex/replacement.ts';
 import { bigintType, booleanType, stringType, textLength, UNKNOWN_LENGTH, withNullable } from '../result-types.ts';
-import { binaryStringOf, bytesOfBinaryString } from '../text/binary-string.ts';
 import { codePointLength, unitIndex } from '../text/code-points.ts';
 import { checkMemoryFor } from '../working-memory.ts';
 

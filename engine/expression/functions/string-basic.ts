@@ -4,6 +4,7 @@
  */
 
 import type { Collation } from '../../charset/collation.ts';
+import { binaryStringOf } from '../../encoding/text-bytes.ts';
 import type { Datum } from '../../types/datum.ts';
 import { castTo, castToText, inCollation } from '../cast/implicit-cast.ts';
 import { isFixed } from '../cast/operand-cast.ts';
@@ -17,7 +18,6 @@ import type { CallExpression, Expression } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
 import { bigintType, stringType, textLength, UNKNOWN_LENGTH, withNullable } from '../result-types.ts';
 import { nullableWithArguments, scalar, variadic, variadicWithNulls } from '../scalar.ts';
-import { binaryStringOf } from '../text/binary-string.ts';
 import {
   codePointLength,
   hasSurrogates,

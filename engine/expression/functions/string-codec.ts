@@ -7,6 +7,7 @@ import { TextBuilder } from '../../../base/index.ts';
 import { findCharset } from '../../charset/charset.ts';
 import type { Collation } from '../../charset/collation.ts';
 import { trimEndSpaces } from '../../charset/weighted-order.ts';
+import { binaryStringOf, bytesOfBinaryString } from '../../encoding/text-bytes.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { DateTime } from '../../types/date-time.ts';
 import type { Datum } from '../../types/datum.ts';
@@ -32,7 +33,6 @@ import {
   withNullable,
 } from '../result-types.ts';
 import { nullableWithArguments, scalar, variadicWithNulls } from '../scalar.ts';
-import { binaryStringOf, bytesOfBinaryString } from '../text/binary-string.ts';
 import { codePointLength } from '../text/code-points.ts';
 import { ENGLISH_MARKS, type NumberMarks, numberMarksIn, withMarks } from '../text/number-marks.ts';
 import { numericClassOf } from './arithmetic-types.ts';

@@ -1,5 +1,6 @@
 /** The XML functions EXTRACTVALUE and UPDATEXML. The parser and XPath are in `xml/`. */
 
+import { binaryStringOf, bytesOfBinaryString } from '../../encoding/text-bytes.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Datum } from '../../types/datum.ts';
 import { castToText } from '../cast/implicit-cast.ts';
@@ -11,7 +12,6 @@ import { reportDataError } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import { IMMUTABLE } from '../function-traits.ts';
 import { stringType, UNKNOWN_LENGTH, withNullable } from '../result-types.ts';
-import { binaryStringOf, bytesOfBinaryString } from '../text/binary-string.ts';
 import { parseXml, XmlError, type XmlNode } from '../xml/document.ts';
 import { compileXPath, textOf, type XPathValue } from '../xml/xpath.ts';
 

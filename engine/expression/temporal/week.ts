@@ -1,7 +1,6 @@
 /** Computes week numbers in the eight modes of MySQL's WEEK(). */
 
-import type { DateTime } from '../../types/date-time.ts';
-import { dayNumberOf, isLeapYear } from '../../types/date-time.ts';
+import { type DateTime, dayNumberOf, daysInYear } from '../../types/date-time.ts';
 
 const MONDAY_FIRST = 1;
 const WEEK_YEAR = 2;
@@ -16,10 +15,6 @@ export function weekFlags(mode: number): number {
 /** Returns the flags for YEARWEEK, %V and %v, where a week at the year boundary can belong to the adjacent year. */
 export function yearWeekFlags(mode: number): number {
   return weekFlags(mode) | WEEK_YEAR;
-}
-
-function daysInYear(year: number): number {
-  return isLeapYear(year) ? 366 : 365;
 }
 
 export function weekOf(date: DateTime, flags: number): { readonly year: number; readonly week: number } {

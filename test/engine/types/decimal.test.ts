@@ -26,10 +26,6 @@ test('arithmetic', () => {
   assert.equal(dec('1.10').add(dec('2.205')).toString(), '3.305');
   assert.equal(dec('1.1').sub(dec('1.10')).toString(), '0.00');
   assert.equal(dec('-1.5').mul(dec('2.25')).toString(), '-3.375');
-  assert.equal(dec('2').div(dec('3'), 4)?.toString(), '0.6667');
-  assert.equal(dec('-2').div(dec('3'), 4)?.toString(), '-0.6667');
-  assert.equal(dec('1.05').div(dec('3'), 6)?.toString(), '0.350000');
-  assert.equal(dec('1').div(dec('0.00'), 4), undefined);
   assert.equal(dec('-7.5').mod(dec('2'))?.toString(), '-1.5');
   assert.equal(dec('-7.5').intDiv(dec('2')), -3n);
 });
