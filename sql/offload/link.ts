@@ -12,7 +12,6 @@ import { assert, type Connection } from '../../base/index.ts';
  * | kind | sender | meaning |
  * |---|---|---|
  * | run | server | A plan and a snapshot of its session. |
- * | stop | server | The statement is cancelled. |
  * | more | server | This many bytes of rows were consumed. |
  * | answer, refusal | server | The response to a call, or its error. |
  * | ready | helper | The helper has loaded its code. |
@@ -25,7 +24,6 @@ import { assert, type Connection } from '../../base/index.ts';
  */
 const KINDS = [
   'run',
-  'stop',
   'more',
   'answer',
   'refusal',
@@ -77,10 +75,6 @@ export class Link {
       at += part.length;
     }
     this.#connection.write(frame);
-  }
-
-  close(): void {
-    this.#connection.close();
   }
 
   #take(chunk: Buffer): void {

@@ -96,22 +96,13 @@ export function rowsOf(bytes: Buffer): PackedRows {
 
 /** Decodes pairs. The values are views of `bytes`. */
 export function decodePairs(bytes: Buffer): KvPair[] {
-  const count = countOf(bytes);
-  const lengths = new Uint32Array(2 * count);
-  new Uint8Array(lengths.buffer).set(bytes.subarray(4, 4 + lengths.byteLength));
-  let keyBytes = 0;
-  for (let i = 0; i < count; i++) keyBytes += lengths[2 * i] as number;
-  const keysAt = 4 + lengths.byteLength;
-  const keys = bytes.toString('latin1', keysAt, keysAt + keyBytes);
+  const { places, count } = rowsOf(bytes);
+  const keysAt = places[0] ?? 0;
+  const keys = bytes.toString('latin1', keysAt, places[2] ?? 0);
   const pairs: KvPair[] = [];
-  let keyAt = 0;
-  let valueAt = keysAt + keyBytes;
-  for (let i = 0; i < count; i++) {
-    const keyEnd = keyAt + (lengths[2 * i] as number);
-    const valueEnd = valueAt + (lengths[2 * i + 1] as number);
-    pairs.push({ key: keys.slice(keyAt, keyEnd) as Key, value: bytes.subarray(valueAt, valueEnd) });
-    keyAt = keyEnd;
-    valueAt = valueEnd;
+  for (let at = 0; at < 4 * count; at += 4) {
+    const key = keys.slice(places[at]! - keysAt, places[at + 1]! - keysAt) as Key;
+    pairs.push({ key, value: bytes.subarray(places[at + 2], places[at + 3]) });
   }
   return pairs;
 }

@@ -127,16 +127,10 @@ export class QueryReads {
     if (scanner === undefined) return encodePairs([]);
     const packed = maxPairs < PACKED_PAIRS ? undefined : scanner.nextPacked?.(maxPairs);
     return chain(packed, (rows) => {
-      if (rows === undefined) return this.#pairs(scan, scanner, maxPairs);
+      if (rows === undefined) return chain(scanner.next(maxPairs), (pairs) => this.#encode(scan, pairs));
       countPacked(this.#statement, rows);
       return sent(rows);
     });
-  }
-
-  #pairs(scan: number, scanner: Scanner, maxPairs: number): ValueOrPromise<Buffer> {
-    const pairs = scanner.next(maxPairs);
-    if (isPromise(pairs)) return pairs.then((late) => this.#encode(scan, late));
-    return this.#encode(scan, pairs);
   }
 
   #encode(scan: number, pairs: readonly KvPair[]): Buffer {

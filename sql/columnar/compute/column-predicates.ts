@@ -12,11 +12,11 @@ import {
   type Expression,
   isPure,
 } from '../../../engine/index.ts';
+import { conjuncts } from '../../planning/plan/expressions.ts';
 import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import { type NumberForm, numberFormOf } from '../storage/number-form.ts';
 import { isFixed, isQuiet } from './fixed.ts';
 import { comparableNumber } from './form.ts';
-import { conjuncts } from './stream.ts';
 
 /** One end of a range. NaN stands for NULL and matches nothing. */
 export interface Bound {

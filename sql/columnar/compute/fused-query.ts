@@ -6,7 +6,6 @@
 
 import {
   type Batch,
-  type EvaluationContext,
   type FieldType,
   type MemoryTracker,
   type Operator,
@@ -14,12 +13,10 @@ import {
 } from '../../../engine/index.ts';
 import { compileWatched, currentWatch } from '../../execution/executor/compile-plan.ts';
 import type { OperatorFactory } from '../../execution/executor/execution-context.ts';
-import type { PhysicalPlan, PhysicalScan } from '../../planning/plan/physical-plan.ts';
+import type { PhysicalPlan } from '../../planning/plan/physical-plan.ts';
 import { localScansOf, typesOf } from '../plan-properties.ts';
-import type { TableView } from '../storage/table-view.ts';
 import { Unfit } from './form.ts';
 import { KernelState } from './kernel.ts';
-import type { Parallelism } from './pipeline/attempt.ts';
 import { Attempt, type FusedStatement } from './pipeline/attempt.ts';
 import { builderFor } from './pipeline/builder.ts';
 import { fallbackOf, forgetStatistics, noteFallback } from './pipeline/fallback.ts';
@@ -33,15 +30,7 @@ import { drive } from './stream.ts';
 export { isWorthFusing } from './pipeline/fusable.ts';
 
 /** Provides the rest of the plan to a fused part. Operators are compiled on demand. */
-export interface FusedParts {
-  viewOf(scan: PhysicalScan, evaluation?: EvaluationContext): TableView;
-  /** The maximum number of rows in an output batch. */
-  readonly batchRows: number;
-  /** The memory limit for the loops. The statement's quota also applies. */
-  readonly loopBytes: number;
-  readonly parallelism?: Parallelism | undefined;
-  /** Compiles a subplan that cannot be fused. */
-  factoryOf(plan: PhysicalPlan): OperatorFactory;
+export interface FusedParts extends Omit<FusedStatement, 'context' | 'watch'> {
   /** Compiles the same plan with an ordinary operator at the top. */
   whole(): OperatorFactory;
 }

@@ -23,6 +23,7 @@ import { RowsSink } from './row-writer.ts';
 import type { SpillTarget } from './spill/spilled-rows.ts';
 import { newScope, type Sink, type Step } from './stream.ts';
 import { type Columns, isNull, NULL_TERM, type Term, TermWriter } from './term.ts';
+import { lazyColumn } from './terms/term-code.ts';
 import { atTheirPlaces, keptColumns } from './wanted-columns.ts';
 
 /**
@@ -163,17 +164,11 @@ export class JoinBuild extends HashedSide {
     const row = writer.name();
     const keptAt = (mayMiss: boolean): Columns =>
       table.shapes.slice(keys.length).map((shape, c) => {
-        let term: Term | undefined;
         const missing = shape.form.kind === 'place' ? NO_PLACE : 'NaN';
-        return () => {
+        return lazyColumn(writer, { ...shape, nullable: shape.nullable || mayMiss }, () => {
           const load = `${column(keys.length + c)}[${row}]`;
-          term ??= {
-            ...shape,
-            nullable: shape.nullable || mayMiss,
-            code: writer.bind(mayMiss ? `(${row} < 0 ? ${missing} : ${load})` : load),
-          };
-          return term;
-        };
+          return mayMiss ? `(${row} < 0 ? ${missing} : ${load})` : load;
+        });
       });
     // Load the columns first: variables declared inside the inner loop are out of scope after it.
     for (const column of conditions.flatMap((condition) => compileExpression(condition).columns)) columns[column]?.();

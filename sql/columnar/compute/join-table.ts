@@ -4,7 +4,7 @@ import { defined } from '../../../base/index.ts';
 import type { MemoryTracker } from '../../../engine/index.ts';
 import { Unfit } from './form.ts';
 import { KeyHash, widthOf } from './key-hash.ts';
-import { type ColumnShape, type NumberColumn, NumberRows } from './number-rows.ts';
+import { boundsIn, type ColumnShape, type NumberColumn, NumberRows } from './number-rows.ts';
 import type { ComputedRows } from './source.ts';
 import { SpilledRows, type SpillTarget } from './spill/spilled-rows.ts';
 
@@ -112,13 +112,7 @@ export class JoinTable extends NumberRows {
     const [keys] = this.columns;
     const [shape] = this.shapes;
     if (this.#keys !== 1 || keys === undefined || shape === undefined || shape.form.kind === 'real') return undefined;
-    let least = Number.POSITIVE_INFINITY;
-    let greatest = Number.NEGATIVE_INFINITY;
-    for (let row = 0; row < this.count; row++) {
-      const key = keys[row]!;
-      if (key < least) least = key;
-      if (key > greatest) greatest = key;
-    }
+    const { least, greatest } = boundsIn(keys, this.count);
     const range = this.count === 0 ? 1 : greatest - least + 1;
     // If all keys are NULL, there is no range.
     if (!(range >= 1)) return undefined;

@@ -7,7 +7,8 @@ import type { PhysicalHashJoin, PhysicalPlan } from '../../planning/plan/physica
 import { firstRow, HashedSide } from './join-step.ts';
 import { RowsSource } from './source.ts';
 import type { Sink, Stream } from './stream.ts';
-import { type Columns, isNull, type Term, TermWriter } from './term.ts';
+import { type Columns, isNull, TermWriter } from './term.ts';
+import { lazyColumn } from './terms/term-code.ts';
 import { atTheirPlaces, keptColumns } from './wanted-columns.ts';
 
 /** Swapping pays if the right side has this many times more rows. */
@@ -56,13 +57,9 @@ export class MarkedJoin extends HashedSide {
       if (!index.isExact) {
         writer.line(`if (!(${keys.map(({ code }, k) => `${arrays[k]}[${row}] === ${code}`).join(' && ')})) continue;`);
       }
-      const kept = table.shapes.slice(keys.length).map((shape, c): (() => Term) => {
-        let term: Term | undefined;
-        return () => {
-          term ??= { ...shape, code: writer.bind(`${arrays[keys.length + c]}[${row}]`) };
-          return term;
-        };
-      });
+      const kept = table.shapes
+        .slice(keys.length)
+        .map((shape, c) => lazyColumn(writer, shape, () => `${arrays[keys.length + c]}[${row}]`));
       const pairs: Columns = [...this.#atTheirPlaces(kept), ...columns];
       const pairTerms = new TermWriter(writer, pairs, this.evaluation, this.scopes.pairs);
       for (const condition of conditions) writer.line(`if (!(${pairTerms.truth(condition)})) continue;`);

@@ -24,6 +24,20 @@ export function isNarrow({ form, nullable, least, greatest }: ColumnShape): bool
   return form.kind !== 'real' && !nullable && least >= -MAX_INT32 && greatest <= MAX_INT32;
 }
 
+/** Returns the actual bounds of the first `count` numbers. */
+export function boundsIn(values: NumberColumn, count: number): { least: number; greatest: number; hasNull: boolean } {
+  let least = Number.POSITIVE_INFINITY;
+  let greatest = Number.NEGATIVE_INFINITY;
+  let hasNull = false;
+  for (let i = 0; i < count; i++) {
+    const value = values[i]!;
+    if (value < least) least = value;
+    if (value > greatest) greatest = value;
+    if (Number.isNaN(value)) hasNull = true;
+  }
+  return { least, greatest, hasNull };
+}
+
 export class NumberRows {
   readonly shapes: ColumnShape[];
   readonly columns: NumberColumn[];

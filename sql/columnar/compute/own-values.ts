@@ -5,16 +5,14 @@
 
 import type { MemoryTracker } from '../../../engine/index.ts';
 import { bigintType } from '../../../engine/index.ts';
-import { NO_PLACE, type Places, ValueList } from './form.ts';
+import { NO_PLACE } from './form.ts';
 import type { ColumnShape, NumberColumn, NumberRows } from './number-rows.ts';
 import { orderOf } from './sort/row-order.ts';
-import { TextList, TextPlaces } from './text/text-places.ts';
+import { copierOf } from './value-copier.ts';
 import { WideList, WidePlaces } from './wide/wide-places.ts';
 
 /** Fewer rows than this read their values from the blocks. */
 const FEW_ROWS = 256;
-/** The estimated size of a value that is neither a string nor a number. */
-const VALUE_BYTES = 128;
 const SLICE_ROWS = 65_536;
 
 export function readsManyBlocks({ form }: ColumnShape): boolean {
@@ -85,38 +83,4 @@ function copyLimbs(values: WidePlaces, places: NumberColumn, count: number, memo
     places[row] = row;
   }
   return Object.assign(new WideList(values, memory), { topLeast, topGreatest, limbs, count });
-}
-
-/** `sample` is any place that has a value. */
-function copierOf(
-  values: Places,
-  sample: number,
-  memory: MemoryTracker,
-): { list: Places; add: (place: number) => number } {
-  if (values instanceof TextPlaces) {
-    const list = new TextList(values.runOf(sample).encoding === 'binary', memory);
-    const add = (place: number): number => {
-      const run = values.runOf(place);
-      return list.append(run, place - run.first);
-    };
-    return { list, add };
-  }
-  if (values instanceof WidePlaces) {
-    const list = Object.assign(new WideList(values, memory), {
-      topLeast: values.topLeast,
-      topGreatest: values.topGreatest,
-    });
-    const add = (place: number): number => {
-      const copy = list.add();
-      for (let k = 0; k < list.limbCount; k++) list.limbs[copy * list.limbCount + k] = values.limb(place, k);
-      return copy;
-    };
-    return { list, add };
-  }
-  const list = new ValueList();
-  const add = (place: number): number => {
-    memory.consume(VALUE_BYTES);
-    return list.add(values.at(place));
-  };
-  return { list, add };
 }

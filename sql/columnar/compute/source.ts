@@ -14,7 +14,8 @@ import { type Form, formOf, Unfit, unboxTo } from './form.ts';
 import type { KernelColumns, KernelWriter } from './kernel.ts';
 import type { ColumnShape, NumberColumn } from './number-rows.ts';
 import type { RuntimeFilter } from './runtime-filter.ts';
-import type { Columns, Term } from './term.ts';
+import type { Columns } from './term.ts';
+import { lazyColumn } from './terms/term-code.ts';
 import { textReader } from './text/text-column.ts';
 import { wideReader } from './wide/wide-places.ts';
 import type { ZoneMapFilter } from './zone-map-filter.ts';
@@ -38,15 +39,6 @@ export interface Source {
 }
 
 const CHUNK_ROWS = 65_536;
-
-/** Returns a loader that generates the load once, at the column's first use. */
-function loaded(writer: KernelWriter, shape: ColumnShape, load: () => string): () => Term {
-  let term: Term | undefined;
-  return () => {
-    term ??= { ...shape, code: writer.bind(load()) };
-    return term;
-  };
-}
 
 /* ------------------------------------------------------------------ rows of numbers */
 
@@ -76,7 +68,7 @@ export class RowsSource implements Source {
 
   columns(writer: KernelWriter): Columns {
     return this.#rows.shapes.map((shape, c) =>
-      loaded(writer, shape, () => {
+      lazyColumn(writer, shape, () => {
         writer.headOnce(`c${c}`, `const c${c} = C[${c}];`);
         return `c${c}[i]`;
       }),
@@ -165,7 +157,7 @@ export class ColumnSource implements Source {
     };
     return this.#columns.map((column, c) => {
       const arrays = { values: () => array(2 * c), nulls: () => array(2 * c + 1) };
-      return loaded(writer, column.shape, () => column.load(writer, loadings[c]!, arrays));
+      return lazyColumn(writer, column.shape, () => column.load(writer, loadings[c]!, arrays));
     });
   }
 }

@@ -11,6 +11,7 @@ import {
   type Expression,
   type MemoryTracker,
 } from '../../../engine/index.ts';
+import { conjuncts } from '../../planning/plan/expressions.ts';
 import { type Kernel, KernelState, KernelWriter } from './kernel.ts';
 import type { SortKey } from './sort/sort-words.ts';
 import { type ComputedRows, RowsSource, type Source } from './source.ts';
@@ -65,10 +66,6 @@ export function filterStep(conditions: readonly Expression[], evaluation: Evalua
     }
     next(columns);
   };
-}
-
-export function conjuncts(condition: Expression): readonly Expression[] {
-  return condition.kind === 'call' && condition.name === 'and' ? condition.args.flatMap(conjuncts) : [condition];
 }
 
 /** Returns whether an expression is evaluated only where it is used. Others must raise their warnings for every row. */

@@ -1,9 +1,11 @@
 /** Zone maps. A scan skips a pack of rows if a column's min/max bounds show that no row can satisfy a predicate. */
 
+import { lowerBound } from '../../../base/index.ts';
 import type { ColumnInfo } from '../../../engine/index.ts';
 import { PACK_ROWS } from '../storage/limits.ts';
 import type { BlockView } from '../storage/table-view.ts';
 import type { ColumnPredicate } from './column-predicates.ts';
+import { boundsIn, type NumberColumn } from './number-rows.ts';
 
 /** A range of row positions. `to` is exclusive. */
 export interface PlaceRange {
@@ -17,7 +19,7 @@ const MAX_SORTED_KEYS = 16_384;
 /** The keys on the other side of a join. `sorted` is computed when a pack lies within their bounds and is narrow. */
 interface JoinKeys {
   readonly column: ColumnInfo;
-  readonly numbers: ArrayLike<number>;
+  readonly numbers: NumberColumn;
   readonly count: number;
   readonly least: number;
   readonly greatest: number;
@@ -45,12 +47,8 @@ export class ZoneMapFilter {
   }
 
   /** Also skips the packs in which the column has none of the first `count` of `numbers`. */
-  keepOnly(column: ColumnInfo, numbers: ArrayLike<number>, count: number): void {
-    let [least, greatest] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY];
-    for (let i = 0; i < count; i++) {
-      if (numbers[i]! < least) least = numbers[i]!;
-      if (numbers[i]! > greatest) greatest = numbers[i]!;
-    }
+  keepOnly(column: ColumnInfo, numbers: NumberColumn, count: number): void {
+    const { least, greatest } = boundsIn(numbers, count);
     this.#keys.push({ column, numbers, count, least, greatest });
   }
 
@@ -104,13 +102,7 @@ function mayHaveKey(block: BlockView, pack: number, keys: JoinKeys): boolean {
   if (isWide || keys.count > MAX_SORTED_KEYS) return true;
   // NaN, which stands for NULL, sorts last.
   keys.sorted ??= Float64Array.from({ length: keys.count }, (_, i) => keys.numbers[i]!).sort();
-  let low = 0;
-  for (let high = keys.count; low < high; ) {
-    const middle = (low + high) >>> 1;
-    if (keys.sorted[middle]! < least) low = middle + 1;
-    else high = middle;
-  }
-  return keys.sorted[low]! <= greatest;
+  return keys.sorted[lowerBound(keys.sorted, least)]! <= greatest;
 }
 
 function mayPassIn(block: BlockView, pack: number, predicate: ColumnPredicate): boolean {

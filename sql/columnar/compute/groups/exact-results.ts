@@ -10,7 +10,7 @@ import {
 import { writeLimbs } from '../../storage/limbs.ts';
 import type { NumberForm } from '../../storage/number-form.ts';
 import { boxOf, flooredInteger, NO_PLACE } from '../form.ts';
-import type { NumberColumn } from '../number-rows.ts';
+import { boundsIn, type NumberColumn } from '../number-rows.ts';
 import type { ComputedColumn } from '../pipeline/buffers.ts';
 import { divisionOf } from '../terms/numbers.ts';
 import { EXACT, magnitudeOf, UNBOUND } from '../terms/term-code.ts';
@@ -44,13 +44,7 @@ export function exactColumn(
       for (let row = 0; row < count; row++) values[row] = values[row]! * LIMB + limb[row]!;
     for (const row of carries.keys()) values[row] = Number(bigintAt(integers, row));
   }
-  let [least, greatest, nullable] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, false];
-  for (let row = 0; row < count; row++) {
-    const value = values[row]!;
-    if (value < least) least = value;
-    if (value > greatest) greatest = value;
-    if (Number.isNaN(value)) nullable = true;
-  }
+  const { least, greatest, hasNull: nullable } = boundsIn(values, count);
   const magnitude = Math.max(0, -least, greatest);
   if (magnitude <= EXACT) return { shape: { form, nullable, least, greatest }, values, magnitude };
   const list = new WideList(

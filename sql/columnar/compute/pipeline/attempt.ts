@@ -40,11 +40,13 @@ export interface FusedStatement {
   readonly context: ExecutionContext;
   /** Collects statistics for EXPLAIN ANALYZE. */
   readonly watch: OperatorWatch | undefined;
+  /** The maximum number of rows in an output batch. */
   readonly batchRows: number;
+  /** The memory limit for the loops. The statement's quota also applies. */
   readonly loopBytes: number;
   readonly parallelism?: Parallelism | undefined;
   /** The view leaves out the partitions that the scan's conditions rule out. */
-  viewOf(scan: PhysicalScan, evaluation: EvaluationContext): TableView;
+  viewOf(scan: PhysicalScan, evaluation?: EvaluationContext): TableView;
   /** Compiles a subplan that cannot be fused. */
   factoryOf(plan: PhysicalPlan): OperatorFactory;
 }

@@ -1,7 +1,6 @@
 /** Streams over rows that an earlier pipeline stored. */
 
-import type { ColumnShape, NumberColumn } from '../number-rows.ts';
-import { boundsIn } from '../sort/sort-words.ts';
+import { boundsIn, type ColumnShape, type NumberColumn } from '../number-rows.ts';
 import { type ComputedRows, RowsSource, type Source } from '../source.ts';
 import type { Stream } from '../stream.ts';
 import { atTheirPlaces } from '../wanted-columns.ts';

@@ -86,10 +86,6 @@ export class PipelineBuilder {
     };
   }
 
-  forAttempt(attempt: Attempt): PipelineBuilder {
-    return builderFor(attempt, this.run);
-  }
-
   async stream(plan: PhysicalPlan, demand: Demand = {}): Promise<Stream> {
     if (!isFused(plan) || fallbackOf(this.run, plan) !== undefined) return this.#fromOperator(plan);
     try {

@@ -17,30 +17,25 @@ export async function encodeRows(source: Operator, memory: MemoryTracker, { paus
     greatest: Number.NEGATIVE_INFINITY,
   }));
   const numbersOf = forms.map(unboxTo);
-  try {
-    const rows = new NumberRows(shapes, memory);
-    await source.open();
-    for (let batch = await source.next(); batch !== null; batch = await source.next()) {
-      while (rows.count + batch.length > rows.capacity) rows.grow();
-      for (const [c, { values }] of batch.columns.entries()) {
-        const column = rows.columns[c]!;
-        const shape = shapes[c]!;
-        for (let i = 0; i < batch.length; i++) {
-          if (!hasEncoding(shape.form, values[i]!)) numbersOf[c] = toList(shape, column, rows.count + i, memory);
-          const number = numbersOf[c]!(values[i]!);
-          column[rows.count + i] = number;
-          if (number < shape.least) shape.least = number;
-          if (number > shape.greatest) shape.greatest = number;
-        }
+  const rows = new NumberRows(shapes, memory);
+  for await (const batch of batchesOf(source)) {
+    while (rows.count + batch.length > rows.capacity) rows.grow();
+    for (const [c, { values }] of batch.columns.entries()) {
+      const column = rows.columns[c]!;
+      const shape = shapes[c]!;
+      for (let i = 0; i < batch.length; i++) {
+        if (!hasEncoding(shape.form, values[i]!)) numbersOf[c] = toList(shape, column, rows.count + i, memory);
+        const number = numbersOf[c]!(values[i]!);
+        column[rows.count + i] = number;
+        if (number < shape.least) shape.least = number;
+        if (number > shape.greatest) shape.greatest = number;
       }
-      rows.count += batch.length;
-      await pause();
     }
-    const columns = rows.columns.map((column, c) => (shapes[c]!.form === forms[c] ? column : new Int32Array(column)));
-    return { count: rows.count, shapes, columns };
-  } finally {
-    await source.close();
+    rows.count += batch.length;
+    await pause();
   }
+  const columns = rows.columns.map((column, c) => (shapes[c]!.form === forms[c] ? column : new Int32Array(column)));
+  return { count: rows.count, shapes, columns };
 }
 
 /** Converts the first `count` numbers of a column to places in a new list, and returns the encoder for that list. */

@@ -6,7 +6,7 @@ import { typesOf } from '../../plan-properties.ts';
 import type { ComputedRows } from '../source.ts';
 import { type Stream, streamOf } from '../stream.ts';
 import { Attempt } from './attempt.ts';
-import type { PipelineBuilder } from './builder.ts';
+import { builderFor, type PipelineBuilder } from './builder.ts';
 import type { PlanOf } from './fusable.ts';
 import { BatchReader, decodeRows, encodeRows } from './operator-rows.ts';
 
@@ -26,7 +26,7 @@ export async function sharedStream(builder: PipelineBuilder, plan: PlanOf<'cte-s
   // The rows and their warnings outlast the fused part that reads them first, even if that part fails.
   const attempt = new Attempt(statement);
   try {
-    const rows = await builder.forAttempt(attempt).materialize(defined(plan.plan, 'a fused reference has a plan'));
+    const rows = await builderFor(attempt, builder.run).materialize(defined(plan.plan, 'a fused reference has a plan'));
     attempt.commit();
     await attempt.closeSpillFile();
     const types = typesOf(plan);

@@ -9,6 +9,7 @@ import type { ColumnShape } from '../number-rows.ts';
 import type { Chunk, Source } from '../source.ts';
 import { columnsAfter, type Stream } from '../stream.ts';
 import { type Columns, isNull, type Term } from '../term.ts';
+import { isSameForm } from '../terms/term-code.ts';
 import { JoinedTexts, TextConstant, type TextRange, textRangeOf } from '../text/joined-texts.ts';
 
 /** A column's common shape, and the conversion of one branch's term to it. */
@@ -90,18 +91,15 @@ function isOnlyNull({ form, least, greatest }: ColumnShape): boolean {
   return form.kind !== 'place' && least > greatest;
 }
 
-function isSameForm(one: Form, other: Form): boolean {
-  if (one.kind === 'place' || other.kind === 'place') {
-    return one.kind === 'place' && other.kind === 'place' && one.values === other.values;
-  }
-  return JSON.stringify(one) === JSON.stringify(other);
+function isSameEncoding(one: Form, other: Form): boolean {
+  return one.kind === 'place' && other.kind === 'place' ? one.values === other.values : isSameForm(one, other);
 }
 
 function commonColumn(shapes: readonly ColumnShape[]): CommonColumn {
   const present = shapes.filter((shape) => !isOnlyNull(shape));
   const { form } = present[0] ?? shapes[0]!;
   const nullable = present.length < shapes.length || shapes.some((shape) => shape.nullable);
-  if (present.every((shape) => isSameForm(shape.form, form))) {
+  if (present.every((shape) => isSameEncoding(shape.form, form))) {
     const least = Math.min(...present.map(({ least }) => (Number.isNaN(least) ? Number.NEGATIVE_INFINITY : least)));
     const greatest = Math.max(
       ...present.map(({ greatest }) => (Number.isNaN(greatest) ? Number.POSITIVE_INFINITY : greatest)),

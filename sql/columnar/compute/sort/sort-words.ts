@@ -2,7 +2,7 @@
 
 import type { FieldType, MemoryTracker } from '../../../../engine/index.ts';
 import type { Form } from '../form.ts';
-import type { NumberColumn } from '../number-rows.ts';
+import { boundsIn, type NumberColumn } from '../number-rows.ts';
 import { WidePlaces } from '../wide/wide-places.ts';
 import { ranksIn } from './place-order.ts';
 
@@ -94,20 +94,6 @@ function limbWords(wide: WidePlaces, places: NumberColumn, count: number): reado
   );
   const presence: WordReader = (rows) => Uint32Array.from(placesOf(rows), (place) => (place < 0 ? 0 : 1));
   return boundsIn(places, count).least < 0 ? [presence, ...limbs] : limbs;
-}
-
-/** Returns the actual bounds of the first `count` numbers. */
-export function boundsIn(values: NumberColumn, count: number): { least: number; greatest: number; hasNull: boolean } {
-  let least = Number.POSITIVE_INFINITY;
-  let greatest = Number.NEGATIVE_INFINITY;
-  let hasNull = false;
-  for (let i = 0; i < count; i++) {
-    const value = values[i]!;
-    if (value < least) least = value;
-    if (value > greatest) greatest = value;
-    if (Number.isNaN(value)) hasNull = true;
-  }
-  return { least, greatest, hasNull };
 }
 
 /** The store truncates each number to its low 32 bits, and turns NaN into 0. */

@@ -2,13 +2,11 @@
 
 import { type FieldType, groupKeyOf } from '../../../../engine/index.ts';
 import type { Form } from '../form.ts';
+import { bitsOf } from '../key-hash.ts';
 import type { NumberColumn } from '../number-rows.ts';
 import { TextHasher, textOrderOf } from '../text/text-order.ts';
 import { TextCursor } from '../text/text-places.ts';
 import { WidePlaces } from '../wide/wide-places.ts';
-
-const double = new Float64Array(1);
-const halves = new Int32Array(double.buffer);
 
 function mix(hash: number, word: number): number {
   const product = Math.imul(hash ^ word, 0xcc9e2d51);
@@ -17,13 +15,8 @@ function mix(hash: number, word: number): number {
 
 /** Returns the hash function for the numbers of one key column. */
 export function hasherOf(form: Form, type: FieldType): (number: number) => number {
-  if (form.kind !== 'place') {
-    return (number) => {
-      // Adding 0 turns −0 into +0. NaN has several bit patterns.
-      double[0] = Number.isNaN(number) ? 0 : number + 0;
-      return mix(mix(0, halves[0]!), halves[1]!);
-    };
-  }
+  // NaN has several bit patterns.
+  if (form.kind !== 'place') return (number) => (Number.isNaN(number) ? 0 : mix(0, bitsOf(number)));
   const { values } = form;
   if (values instanceof WidePlaces) return (place) => mix(mix(0, values.limb(place, 0)), values.limb(place, 1));
   if (type.class === 'string' || type.class === 'bytes') {

@@ -1,5 +1,6 @@
 /** External merge sort for rows of numbers whose first columns are the sort keys. */
 
+import { assert, type Gather, isPromise, KWayMerge, type RowOrder } from '../../../../base/index.ts';
 import type { MemoryTracker } from '../../../../engine/index.ts';
 import { Unfit } from '../form.ts';
 import { type NumberColumn, NumberRows } from '../number-rows.ts';
@@ -14,13 +15,9 @@ import { SpilledRows, type SpillTarget, sourceOfBlocks } from './spilled-rows.ts
 /** The merge holds one block of each run, so this many runs need as much memory as sorting one of them did. */
 const BLOCKS_PER_RUN = 64;
 
-/** The next row of a run. */
-interface Cursor {
-  readonly number: number;
-  readonly blocks: Iterator<ComputedRows, undefined>;
-  columns: readonly NumberColumn[];
-  count: number;
-  row: number;
+interface Block {
+  readonly length: number;
+  readonly columns: readonly NumberColumn[];
 }
 
 export class SortedRuns {
@@ -60,63 +57,44 @@ export class SortedRuns {
   }
 
   *#merge(output: NumberRows): Generator<ComputedRows> {
-    const compare = this.#comparator();
-    const cursors = this.#runs.map(
-      (run, number): Cursor => ({ number, blocks: run.blocks(), columns: [], count: 0, row: 0 }),
-    );
-    // A sorted array is a valid heap.
-    const heap = cursors.filter(advance).sort(compare);
-    while (heap.length > 0) {
-      for (output.count = 0; output.count < output.capacity && heap.length > 0; output.count++) {
-        const first = heap[0]!;
-        for (let c = 0; c < output.columns.length; c++)
-          output.columns[c]![output.count] = first.columns[c]![first.row]!;
-        const next = advance(first) ? first : heap.pop()!;
-        if (heap.length > 0) siftDown(heap, next, compare);
+    const sources = this.#runs.map((run) => {
+      const blocks = run.blocks();
+      const next = (): Block | null => {
+        const block = blocks.next().value;
+        return block === undefined ? null : { length: block.count, columns: block.columns };
+      };
+      return { next };
+    });
+    const gather: Gather<Block> = (blocks, blockOf, rows, length) => {
+      for (const [c, column] of output.columns.entries()) {
+        for (let i = 0; i < length; i++) column[i] = blocks[blockOf[i]!]!.columns[c]![rows[i]!]!;
       }
+      return { length, columns: output.columns };
+    };
+    // On a tie, the earlier run wins, which keeps the sort stable.
+    const merged = new KWayMerge({ compare: this.#comparator() }, sources).batches(gather, output.capacity);
+    for (let block = merged.next(); block !== null; block = merged.next()) {
+      assert(!isPromise(block), 'spilled runs are read synchronously');
+      output.count = block.length;
       yield output;
     }
   }
 
-  /** On a tie, the earlier run wins, which keeps the sort stable. */
-  #comparator(): (one: Cursor, other: Cursor) => number {
+  #comparator(): RowOrder<Block>['compare'] {
     const orders = this.#keys.map(({ type }, k) => {
       const { form } = this.#runs[0]!.shapes[k]!;
       return form.kind === 'place' ? nullsFirstOrder(form.values, type) : compareNumbers;
     });
-    return (one, other) => {
+    return (one, oneRow, other, otherRow) => {
       for (let k = 0; k < orders.length; k++) {
-        const order = orders[k]!(one.columns[k]![one.row]!, other.columns[k]![other.row]!);
+        const order = orders[k]!(one.columns[k]![oneRow]!, other.columns[k]![otherRow]!);
         if (order !== 0) return this.#keys[k]!.descending ? -order : order;
       }
-      return one.number - other.number;
+      return 0;
     };
   }
 }
 
 function compareNumbers(one: number, other: number): number {
   return one < other ? -1 : one > other ? 1 : Number(Number.isNaN(other)) - Number(Number.isNaN(one));
-}
-
-/** Moves to the next row. Returns false at the end of the run. */
-function advance(cursor: Cursor): boolean {
-  if (++cursor.row < cursor.count) return true;
-  const block = cursor.blocks.next().value;
-  if (block === undefined) return false;
-  cursor.columns = block.columns;
-  cursor.count = block.count;
-  cursor.row = 0;
-  return true;
-}
-
-/** Replaces the root of the heap. */
-function siftDown(heap: Cursor[], cursor: Cursor, compare: (one: Cursor, other: Cursor) => number): void {
-  let at = 0;
-  for (let child = 1; child < heap.length; child = 2 * at + 1) {
-    if (child + 1 < heap.length && compare(heap[child + 1]!, heap[child]!) < 0) child++;
-    if (compare(cursor, heap[child]!) < 0) break;
-    heap[at] = heap[child]!;
-    at = child;
-  }
-  heap[at] = cursor;
 }

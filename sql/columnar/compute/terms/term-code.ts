@@ -108,6 +108,15 @@ export function temporary(writer: KernelWriter): string {
   return name;
 }
 
+/** Returns a column that generates its load once, at its first use. */
+export function lazyColumn(writer: KernelWriter, shape: Omit<Term, 'code'>, load: () => string): () => Term {
+  let term: Term | undefined;
+  return () => {
+    term ??= { ...shape, code: writer.bind(load()) };
+    return term;
+  };
+}
+
 export function isName(code: string): boolean {
   return /^[\w.]+$/.test(code);
 }

@@ -1,12 +1,14 @@
 /** The sort order of values that loops refer to by place: strings, wide numbers, and anything else. */
 
+import { lowerBound } from '../../../../base/index.ts';
 import { type FieldType, type MemoryTracker, sortComparatorOf } from '../../../../engine/index.ts';
 import type { TextEntries } from '../../storage/dictionary.ts';
 import { NO_PLACE, type Places } from '../form.ts';
+import { copierOf } from '../value-copier.ts';
 import { WidePlaces } from '../wide/wide-places.ts';
 import { TextColumn } from './text-column.ts';
 import { type TextOrder, textOrderOf } from './text-order.ts';
-import { TextList, TextPlaces } from './text-places.ts';
+import { TextPlaces } from './text-places.ts';
 
 /** Compares two places, neither of which is NO_PLACE. Returns a negative number, zero or a positive number. */
 export type PlaceComparator = (one: number, other: number) => number;
@@ -64,7 +66,7 @@ export function ranksOf(
     let at = 0;
     for (let i = 0; i < count; i++) {
       const place = places[i]!;
-      if (place >= 0 && distinct[at] !== place) at = distinct[at + 1] === place ? at + 1 : indexOf(distinct, place);
+      if (place >= 0 && distinct[at] !== place) at = distinct[at + 1] === place ? at + 1 : lowerBound(distinct, place);
       ranks[i] = place < 0 ? NO_PLACE : own[at]!;
     }
     return ranks;
@@ -98,40 +100,12 @@ function distinctPlaces(places: Int32Array | Float64Array, count: number): Int32
   return sorted.subarray(0, length);
 }
 
-function indexOf(sorted: Int32Array, place: number): number {
-  let [low, high] = [0, sorted.length - 1];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (sorted[middle]! < place) low = middle + 1;
-    else high = middle;
-  }
-  return low;
-}
-
 /** Copies the values of the places, and returns a comparator of indexes into `places`. */
 function copiedComparator(places: Int32Array, values: Places, type: FieldType, memory: MemoryTracker): PlaceComparator {
-  if (values instanceof TextPlaces) {
-    const list = new TextList(type.class !== 'string', memory);
-    for (const place of places) {
-      const run = values.runOf(place);
-      list.append(run, place - run.first);
-    }
+  if (places.length > 0 && (values instanceof TextPlaces || values instanceof WidePlaces)) {
+    const { list, add } = copierOf(values, places[0]!, memory);
+    for (const place of places) add(place);
     return placeComparator(list, type);
-  }
-  if (values instanceof WidePlaces) {
-    const { limbCount, isUnsigned } = values;
-    memory.consume(4 * limbCount * places.length);
-    // The limbs are stored most significant first, with a sign that makes them compare as unsigned integers.
-    const limbs = new Uint32Array(limbCount * places.length);
-    for (let i = 0; i < places.length; i++) {
-      for (let k = 0; k < limbCount; k++) limbs[i * limbCount + k] = values.limb(places[i]!, limbCount - 1 - k);
-      if (!isUnsigned) limbs[i * limbCount]! ^= 1 << 31;
-    }
-    return (one, other) => {
-      let k = 0;
-      while (k < limbCount - 1 && limbs[one * limbCount + k] === limbs[other * limbCount + k]) k++;
-      return limbs[one * limbCount + k]! - limbs[other * limbCount + k]!;
-    };
   }
   const compare = sortComparatorOf(type);
   const copies = Array.from(places, (place) => values.at(place));

@@ -114,18 +114,6 @@ export class WideList extends WidePlaces {
     }
     return this.count++;
   }
-
-  /** The integer must fit in the list's limbs. */
-  addInteger(integer: number | bigint): number {
-    const place = this.add();
-    writeLimbs(integer, this.limbCount, this.limbs, place * this.limbCount, 1);
-    return place;
-  }
-
-  /** Discards all values. */
-  clear(): void {
-    this.count = 0;
-  }
 }
 
 /** A column in which some block has wide values. A place is the position of a row. */

@@ -12,6 +12,7 @@ import { boxOf, type Form, NO_PLACE, Unfit } from '../form.ts';
 import { averagesOf, exactColumn, integersOf } from '../groups/exact-results.ts';
 import { type ComputedColumn, withActualBounds } from '../pipeline/buffers.ts';
 import { ranksIn } from '../sort/place-order.ts';
+import { INT, isSameForm, REAL } from '../terms/term-code.ts';
 import { countsOver, exactSums, extremeRows, realSums } from './aggregates.ts';
 import type { Ranges } from './frames.ts';
 
@@ -33,8 +34,6 @@ const RANKING: ReadonlySet<string> = new Set([
   'ntile',
 ]);
 const PICKING: ReadonlySet<string> = new Set(['lag', 'lead', 'first_value', 'last_value', 'nth_value']);
-const INT: Form = { kind: 'int' };
-const REAL: Form = { kind: 'real' };
 
 export function isKnownWindowFunction({ name, args, aggregate }: WindowDescriptor): boolean {
   if (aggregate === undefined) return RANKING.has(name) || PICKING.has(name);
@@ -158,7 +157,7 @@ function pickedRows({ name, args }: WindowDescriptor, rows: WindowRows): Int32Ar
 function picked({ shape, values }: ComputedColumn, sources: Int32Array, otherwise?: ComputedColumn): ComputedColumn {
   const { form } = shape;
   const count = sources.length;
-  if (otherwise !== undefined && (form.kind === 'place' || JSON.stringify(form) !== formText(otherwise.shape.form))) {
+  if (otherwise !== undefined && !isSameForm(form, otherwise.shape.form)) {
     const [own, other] = [boxOf(form), boxOf(otherwise.shape.form)];
     const at = (row: number) => (sources[row]! < 0 ? other(otherwise.values[row]!) : own(values[sources[row]!]!));
     return {
@@ -173,8 +172,4 @@ function picked({ shape, values }: ComputedColumn, sources: Int32Array, otherwis
     result[row] = source >= 0 ? values[source]! : otherwise === undefined ? missing : otherwise.values[row]!;
   }
   return withActualBounds({ shape: { ...shape, nullable: true }, values: result }, count);
-}
-
-function formText(form: Form): string {
-  return form.kind === 'place' ? '' : JSON.stringify(form);
 }
