@@ -58,7 +58,6 @@ export type Kernel = (
   base: number,
 ) => void;
 
-const MAX_EXPANDED = 2000;
 const MAX_KERNELS = 512;
 const kernels = new LruCache<string, Kernel>(MAX_KERNELS);
 
@@ -76,7 +75,6 @@ export class KernelWriter {
   readonly #body: string[] = [];
   readonly #tail: string[] = [];
   readonly #used = new Set<string>();
-  readonly #bound = new Map<string, string>();
   #names = 0;
   #open = 0;
 
@@ -122,26 +120,7 @@ export class KernelWriter {
     if (/^[\w.]+$/.test(code)) return code;
     const name = this.name();
     this.line(`const ${name} = ${code};`);
-    this.#bound.set(name, code);
     return name;
-  }
-
-  /**
-   * Expands the variables in `code`, so that it can also be evaluated for another row `i`. Returns undefined if it calls a
-   * function or depends on more than the source's columns, such as on the row of a join.
-   */
-  ofAnyRow(code: string): string | undefined {
-    let expanded = code;
-    for (let before = ''; before !== expanded && expanded.length < MAX_EXPANDED; ) {
-      before = expanded;
-      expanded = before.replace(/\bv\d+\b/g, (name) => (this.#bound.has(name) ? `(${this.#bound.get(name)})` : name));
-    }
-    return /\bv\d|\bs\d+[(._[]/.test(expanded) ? undefined : expanded;
-  }
-
-  /** Code for the index of the source's row at position `x` of the loop. */
-  rowAt(x: string): string {
-    return `(rows === undefined ? ${x} : rows[${x}])`;
   }
 
   /** Opens a block that lasts to the end of the loop. */

@@ -7,14 +7,13 @@
 
 import type { ColumnInfo } from '../../../engine/index.ts';
 import { type ColumnPart, NO_TEXT } from '../storage/column.ts';
-import { hasUnsignedLimbs } from '../storage/number-form.ts';
 import type { BlockView } from '../storage/table-view.ts';
 import type { ColumnPredicate } from './column-predicates.ts';
 import { chooseBetween, chooseFlagged, keepBetween, keepFlagged } from './selection.ts';
 
-/** A filter on one column. With `limbCount`, it tests the most significant limb of the blocks that have this many. */
+/** A filter on one column. */
 type ColumnFilter = { readonly column: ColumnInfo } & (
-  | { readonly kind: 'between'; least: number; greatest: number; readonly limbCount?: number }
+  | { readonly kind: 'between'; least: number; greatest: number }
   | { readonly kind: 'flags'; readonly first: number; readonly flags: Uint8Array; readonly of: ColumnPart['kind'] }
 );
 
@@ -41,10 +40,8 @@ export class RuntimeFilter {
     this.#blocks = blocks;
     this.#rows = blocks.reduce((sum, { length }) => sum + length, 0);
     for (const predicate of predicates) {
-      if (predicate.kind === 'range') {
-        this.#addRange(predicate);
-        this.#addWideRange(predicate);
-      } else if (predicate.kind === 'text') this.#addTexts(predicate);
+      if (predicate.kind === 'range') this.#addRange(predicate);
+      else if (predicate.kind === 'text') this.#addTexts(predicate);
       else if (predicate.kind === 'other than') this.#addFlags(predicate.column, [predicate.number], 1, 0);
       else this.keepOnly(predicate.column, predicate.members, predicate.members.length);
     }
@@ -84,27 +81,11 @@ export class RuntimeFilter {
     const least = Math.max(MIN_INT32, low.isIncluded ? Math.ceil(low.number) : Math.floor(low.number) + 1);
     const greatest = Math.min(MAX_INT32, high.isIncluded ? Math.floor(high.number) : Math.ceil(high.number) - 1);
     const bounds = least <= greatest ? { least: least | 0, greatest: greatest | 0 } : { least: 1, greatest: 0 };
-    const known = this.#filters.find(
-      (filter) => filter.kind === 'between' && filter.column === column && filter.limbCount === undefined,
-    );
+    const known = this.#filters.find((filter) => filter.kind === 'between' && filter.column === column);
     if (known?.kind !== 'between') this.#filters.push({ column, kind: 'between', ...bounds });
     else {
       known.least = Math.max(known.least, bounds.least);
       known.greatest = Math.min(known.greatest, bounds.greatest);
-    }
-  }
-
-  #addWideRange({ column, low, high }: Extract<ColumnPredicate, { kind: 'range' }>): void {
-    const summaries = this.#blocks.map((block) => block.summary(column.id));
-    for (const limbCount of new Set(summaries.flatMap((one) => (one?.kind === 'wide' ? [one.limbCount] : [])))) {
-      const [lowest, highest] = hasUnsignedLimbs(column.type) ? [0, 2 ** 32 - 1] : [MIN_INT32, MAX_INT32];
-      // The numbers are rounded, so the neighbouring limbs pass too.
-      const unit = 2 ** (32 * (limbCount - 1));
-      const least = Math.max(lowest, Math.floor(low.number / unit) - 1);
-      const greatest = Math.min(highest, Math.floor(high.number / unit) + 1);
-      // Limbs are stored with a sign, so an unsigned range across 2^31 is not contiguous.
-      if (!(least <= greatest) || greatest - least !== (greatest | 0) - (least | 0)) continue;
-      this.#filters.push({ column, kind: 'between', least: least | 0, greatest: greatest | 0, limbCount });
     }
   }
 
@@ -161,10 +142,6 @@ export class RuntimeFilter {
 /** Returns undefined if the block lacks the column or stores it in another encoding. */
 function valuesOf(filter: ColumnFilter, block: BlockView): Int32Array | undefined {
   const part = block.part(filter.column.id);
-  if (filter.kind === 'between' && filter.limbCount !== undefined) {
-    if (part?.kind !== 'wide' || part.limbCount !== filter.limbCount) return undefined;
-    return part.limbs.subarray((part.limbs.length / part.limbCount) * (part.limbCount - 1));
-  }
   if (part?.kind !== (filter.kind === 'flags' ? filter.of : 'numbers')) return undefined;
   if (part.kind === 'codes') return part.codes;
   return part.kind === 'numbers' && part.values instanceof Int32Array ? part.values : undefined;

@@ -84,7 +84,7 @@ test('no row that passes is left out, and most of the others are', () => {
   assert.ok(kept < failing / 3, `${kept} of ${failing} rows that do not pass were kept`);
 });
 
-test('64-bit integers are filtered by their upper half', () => {
+test('no 64-bit integer that passes is left out', () => {
   const random = new SeededRandom(11);
   for (const unsigned of [false, true]) {
     const column = { id: 1, type: { ...fieldTypes.bigint(), unsigned } } as ColumnInfo;
@@ -108,7 +108,7 @@ test('64-bit integers are filtered by their upper half', () => {
       return [...(filter.select(block, 0, ROWS, undefined) ?? ids.keys())];
     };
     for (const [row, id] of ids.entries()) {
-      assert.deepEqual(between(id, id), [row]);
+      assert.ok(between(id, id).includes(row));
       const other = ids[random.below(ROWS)]!;
       const left = between(id, other);
       for (const [at, one] of ids.entries()) assert.ok(one < id || one > other || left.includes(at));

@@ -76,11 +76,7 @@ export class KeyIndex {
       const word = words[keys.slice(0, keys.indexOf(only)).flatMap((key) => key.words).length];
       const find = `${number} = ${writer.constant(table, 'table', () => table)}.denseNumber(${word});`;
       search = `${find} if (${number} < 0) { ${table.addition(writer, number, words, `addDense(${word})`)} ${added} }`;
-    } else {
-      search = table.lookup(writer, number, words, added);
-      const ahead = codes.flatMap((code) => writer.ofAnyRow(code) ?? []);
-      if (!isDirect && ahead.length === codes.length) search = `${table.prefetch(writer, ahead)}\n${search}`;
-    }
+    } else search = table.lookup(writer, number, words, added);
     if (!isDirect) return `let ${number}; ${setup}\n${search}`;
     const [direct, at] = [writer.constant(table, 'direct', () => table.directIndex(size)), writer.name()];
     const index = keys

@@ -12,9 +12,6 @@ const FIRST_KEYS = 256;
 /** Small arrays grow fourfold, which saves copying. Above this they only double, which saves memory. */
 const MANY_KEYS = 1 << 18;
 const MAX_LOAD = 0.625;
-/** With a longer array of slots than this, a table no longer fits into the processor's cache. */
-const CACHED_SLOTS = 1 << 17;
-const PREFETCHED = 256;
 
 /**
  * Open addressing with linear probing. A slot is a pair of a hash and a number plus 1, so a probe seldom reads a key
@@ -202,37 +199,6 @@ export class KeyTable {
     const stores = words.map((word, k) => `${keys}[${number} * ${words.length} + ${k}] = ${word};`);
     const table = writer.constant(this, 'table', () => this);
     return `${number} = ${table}.${call}; if (${number} * ${words.length} === ${keys}.length) { ${reloads.join(' ')} } ${stores.join(' ')}`;
-  }
-
-  /**
-   * Returns statements that read, every few rows, the memory that the lookups of the next rows will need (group
-   * prefetching). Their cache misses then overlap. `words` is code for the key of row `i`.
-   */
-  prefetch(writer: KernelWriter, words: readonly string[]): string {
-    const index = writer.constant(this, 'slots', () => this.#slots());
-    const found = writer.constant(this, 'prefetched', () => new Int32Array(PREFETCHED));
-    const [next, seen, count, last, j, hash, slot, sum] = Array.from({ length: 8 }, () => writer.name());
-    writer.head(`let ${next} = from, ${seen} = 0;`);
-    const each = `for (let ${j} = 0; ${j} < ${count}; ${j}++)`;
-    const own = `${found}[${j}]`;
-    const columns = [...(this.#names.get(writer) ?? [])];
-    // The passes have no branch that depends on a read, which would keep the processor from running ahead.
-    return [
-      // It does not pay if the table is small, or if a filter leaves few of the rows.
-      `${seen}++; if (x >= ${next}) { if (${index}.slots.length > ${CACHED_SLOTS} && ${seen} > ${PREFETCHED / 4}) {`,
-      `const slots = ${index}.slots, shift = ${index}.shift | 0; let ${sum} = 0, ${count} = 0, ${last} = 0;`,
-      `for (let ${j} = x, end = Math.min(x + ${PREFETCHED}, to); ${j} < end; ${j}++) { const i = ${writer.rowAt(j!)};`,
-      hashCode(
-        hash!,
-        words.map((word) => `(${word})`),
-      ),
-      `${found}[${count}] = ${hash}; ${count} = (${count} + +(${hash} !== ${last})) | 0; ${last} = ${hash}; }`,
-      `${each} { const ${slot} = (${own} >>> shift) << 1; ${own} = (slots[${slot} + 1] - 1) & (0 - (+(slots[${slot}] === ${own}) & +(slots[${slot} + 1] > 0))); }`,
-      ...columns.map(([{ width }, name]) => `${each} ${sum} |= +(${name}[${own} * ${width}] > 0);`),
-      // The sum is stored so that the reads are not optimized away.
-      `${found}[0] = ${sum}; }`,
-      `${next} = x + ${PREFETCHED}; ${seen} = 0; }`,
-    ].join('\n');
   }
 
   #slots(): HashSlots {

@@ -3,18 +3,14 @@
  * one column is memoized, so it runs about once for each distinct value or dictionary entry.
  */
 
-import { reportIfBug } from '../../../../base/index.ts';
 import {
-  type CompiledExpression,
   computedScaleOf,
   countWarnings,
   type Datum,
   type Decimal,
-  deriveEvaluation,
   type EvaluationContext,
   type Expression,
   isPure,
-  type Vector,
 } from '../../../../engine/index.ts';
 import { writeLimbs } from '../../storage/limbs.ts';
 import { type NumberForm, numberFormOf, toInteger } from '../../storage/number-form.ts';
@@ -23,7 +19,6 @@ import { FALSE, TRUE, UNKNOWN } from '../text/entry-test.ts';
 import { LIMB, limbsOfWords, type Wide } from '../wide/limb-code.ts';
 import { WidePlaces } from '../wide/wide-places.ts';
 import { periodOf } from './dates.ts';
-import { throughInnerFunction } from './inner-function.ts';
 import { compiledOf, domainOf, type Term, type TermContext, temporary, UNBOUND } from './term-code.ts';
 
 /** The sizes of the caches for columns with too many values for a table. A block has at most 2^16 entries. */
@@ -117,7 +112,7 @@ export function isMemoized(context: TermContext, expression: Expression): boolea
 
 const MAX_REMEMBERED_LENGTH = 255;
 
-/** Returns whether results may be too large to compute for values that no row has. */
+/** Returns whether results may be too large to keep one for each value of a column. */
 function isLong({ type: { class: typeClass, length } }: Expression): boolean {
   return ['string', 'bytes', 'json'].includes(typeClass) && !(length <= MAX_REMEMBERED_LENGTH);
 }
@@ -158,11 +153,7 @@ function boxed(context: TermContext, expression: Expression, answers: Answers): 
     const first = context.constant(expression, `${purpose} first`, () => domain.first);
     const call = context.constant(expression, purpose, () => {
       const { evaluation, count } = countWarnings(base);
-      const one = remembering(functionOf(expression, terms, answers, evaluation), count, memory, domain.first);
-      return withNeighbours(
-        { compiled, box: boxOf(only!.form), convert: answers.convert(), memory, one, ...domain },
-        base,
-      );
+      return remembering(functionOf(expression, terms, answers, evaluation), count, memory, domain.first);
     });
     const entry = `${context.constant(expression, `${purpose} table`, () => memory)}[${codes} - ${first}]`;
     // One read at the index NaN would slow down all later reads of the loop.
@@ -227,61 +218,6 @@ function remembering(
   };
 }
 
-interface Neighbourhood {
-  readonly compiled: CompiledExpression;
-  readonly box: (number: number) => Datum;
-  readonly convert: (value: Datum) => number;
-  readonly memory: Uint8Array | Float64Array;
-  readonly first: number;
-  readonly size: number;
-  /** Computes and memoizes the result for one value. */
-  one(number: number): number;
-}
-
-const NEIGHBOURS_BITS = 6;
-
-/**
- * Memoizes a whole batch of neighbouring values on a miss, because they are likely to be needed and vectorized
- * evaluation is cheaper. If the batch warns or fails, its values are computed one by one on demand.
- */
-function withNeighbours(
-  { compiled, box, convert, memory, first, size, one }: Neighbourhood,
-  base: EvaluationContext,
-): (number: number) => number {
-  const unknown = memory[0]!;
-  const tried = new Uint8Array((size >> NEIGHBOURS_BITS) + 1);
-  const [column = 0] = compiled.columns;
-  let hasWarned = false;
-  const silent = deriveEvaluation(base, {
-    hear: () => {
-      hasWarned = true;
-    },
-  });
-  const compute = (from: number, to: number): void => {
-    hasWarned = false;
-    const columns: Vector[] = [];
-    const values = Array.from({ length: to - from }, (_, i) => box(first + from + i));
-    columns[column] = { kind: 'plain', type: compiled.type, values };
-    const found = compiled.evaluate({ length: values.length, columns }, silent).values;
-    if (!hasWarned) for (let i = 0; i < values.length; i++) memory[from + i] = convert(found[i]!);
-  };
-  return (number) => {
-    const at = number - first;
-    const part = at >> NEIGHBOURS_BITS;
-    // NaN is not a valid array index.
-    if (!(at >= 0) || tried[part] === 1) return one(number);
-    tried[part] = 1;
-    try {
-      compute(part << NEIGHBOURS_BITS, Math.min(size, (part + 1) << NEIGHBOURS_BITS));
-    } catch (error) {
-      // The error is raised again if the failing value is actually requested.
-      reportIfBug(error);
-    }
-    const known = memory[at]!;
-    return known === unknown ? one(number) : known;
-  };
-}
-
 function functionOf(
   expression: Expression,
   terms: readonly Term[],
@@ -295,14 +231,6 @@ function functionOf(
   const [column = 0] = columns;
   const [box] = boxes;
   if (terms.length === 1) {
-    const mayRemember = answers.areLasting && isPure(expression);
-    const compute = mayRemember ? throughInnerFunction(expression, convert, evaluation) : undefined;
-    if (compute !== undefined) {
-      return (number) => {
-        row[column] = box!(number);
-        return compute(row);
-      };
-    }
     return (number) => {
       row[column] = box!(number);
       return convert(evaluateRow(row, evaluation));

@@ -5,7 +5,6 @@ import type { FrameBound, WindowFrame } from '../../../planning/plan/logical-pla
 import { Unfit } from '../form.ts';
 import type { ComputedColumn } from '../pipeline/buffers.ts';
 import { nullsFirstOrder } from '../sort/place-order.ts';
-import { WidePlaces } from '../wide/wide-places.ts';
 
 export interface WindowKey extends ComputedColumn {
   readonly type: FieldType;
@@ -20,10 +19,6 @@ export interface Ranges {
 /** Sets `changes[row]` to 1 where a key differs from that of the row before. */
 export function markChanges(keys: readonly WindowKey[], changes: Uint8Array): void {
   for (const { shape, values, type } of keys) {
-    if (shape.form.kind === 'place' && shape.form.values instanceof WidePlaces) {
-      markWideChanges(shape.form.values, values.subarray(0, changes.length), changes);
-      continue;
-    }
     const compare = shape.form.kind === 'place' ? nullsFirstOrder(shape.form.values, type) : undefined;
     for (let row = 1; row < changes.length; row++) {
       const before = values[row - 1]!;
@@ -32,14 +27,6 @@ export function markChanges(keys: readonly WindowKey[], changes: Uint8Array): vo
       const isSame = compare === undefined ? Number.isNaN(before) && Number.isNaN(own) : compare(own, before) === 0;
       if (!isSame) changes[row] = 1;
     }
-  }
-}
-
-function markWideChanges(wide: WidePlaces, places: Int32Array | Float64Array, changes: Uint8Array): void {
-  for (let row = 1; row < changes.length; row++) changes[row]! |= (places[row]! ^ places[row - 1]!) >>> 31;
-  for (let k = 0; k < wide.limbCount; k++) {
-    const limbs = wide.limbsAt(places, k);
-    for (let row = 1; row < changes.length; row++) changes[row]! |= +(limbs[row] !== limbs[row - 1]);
   }
 }
 
