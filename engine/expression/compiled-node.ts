@@ -3,7 +3,7 @@
  * batches.
  *
  * A scalar function is written once, for non-null values. The `lift…` functions add NULL propagation and generate the
- * loops, with separate loops for constant arguments. All arguments are evaluated even if one is NULL. Functions that
+ * loops. All arguments are evaluated even if one is NULL. Functions that
  * short-circuit (IF, CASE, AND) are written for rows only, and `liftRows` applies them to a batch.
  */
 
@@ -80,16 +80,6 @@ export function fallibleParameterNode(type: FieldType, index: number): CompiledN
 
 function spread(row: RowFunction): BatchFunction {
   return (batch, context) => new Array<Datum>(batch.length).fill(row(NO_ROW, context));
-}
-
-function nulls(length: number): Datum[] {
-  return new Array<Datum>(length).fill(null);
-}
-
-/** Returns all NULLs because the other operand is NULL, but still evaluates this operand if it may warn or throw. */
-function nullsAfter(operand: CompiledNode, batch: Batch, context: EvaluationContext): Datum[] {
-  if (!operand.quiet) operand.values(batch, context);
-  return nulls(batch.length);
 }
 
 function unionOfColumns(args: readonly CompiledNode[]): readonly number[] {
@@ -218,53 +208,18 @@ export function lift2(traits: NodeTraits, a: CompiledNode, b: CompiledNode, scal
     return x === null || y === null ? null : fn(context, x, y);
   };
   return withLoop(traits, [a, b], row, (batch, context) => {
-    const { length } = batch;
-    if (b.constant) {
-      const y = right(NO_ROW, context);
-      if (y === null) return nullsAfter(a, batch, context);
-      return loopLeft(fn, a.values(batch, context), y, length, context);
+    // A constant operand raises its warnings first.
+    const constants = b.constant ? b.values(batch, context) : undefined;
+    const xs = a.values(batch, context);
+    const ys = constants ?? b.values(batch, context);
+    const result = new Array<Datum>(batch.length);
+    for (let i = 0; i < result.length; i++) {
+      const x = xs[i]!;
+      const y = ys[i]!;
+      result[i] = x === null || y === null ? null : fn(context, x, y);
     }
-    if (a.constant) {
-      const x = left(NO_ROW, context);
-      if (x === null) return nullsAfter(b, batch, context);
-      return loopRight(fn, x, b.values(batch, context), length, context);
-    }
-    return loopBoth(fn, a.values(batch, context), b.values(batch, context), length, context);
+    return result;
   });
-}
-
-function loopLeft(fn: Loose2, xs: readonly Datum[], y: Datum, length: number, context: EvaluationContext): Datum[] {
-  const result = new Array<Datum>(length);
-  for (let i = 0; i < length; i++) {
-    const x = xs[i]!;
-    result[i] = x === null ? null : fn(context, x, y);
-  }
-  return result;
-}
-
-function loopRight(fn: Loose2, x: Datum, ys: readonly Datum[], length: number, context: EvaluationContext): Datum[] {
-  const result = new Array<Datum>(length);
-  for (let i = 0; i < length; i++) {
-    const y = ys[i]!;
-    result[i] = y === null ? null : fn(context, x, y);
-  }
-  return result;
-}
-
-function loopBoth(
-  fn: Loose2,
-  xs: readonly Datum[],
-  ys: readonly Datum[],
-  length: number,
-  context: EvaluationContext,
-): Datum[] {
-  const result = new Array<Datum>(length);
-  for (let i = 0; i < length; i++) {
-    const x = xs[i]!;
-    const y = ys[i]!;
-    result[i] = x === null || y === null ? null : fn(context, x, y);
-  }
-  return result;
 }
 
 export function lift3(
@@ -330,32 +285,6 @@ export function liftMany(
       }
       result[i] = sawNull && propagate ? null : fn(context, values);
     }
-    return result;
-  });
-}
-
-/** Creates a node with specialized loops for two inputs. `kernels.left` is used if the second input is constant. */
-export function kernel2(
-  traits: NodeTraits,
-  a: CompiledNode,
-  b: CompiledNode,
-  row: RowFunction,
-  kernels: {
-    readonly both: (xs: readonly Datum[], ys: readonly Datum[], result: Datum[], context: EvaluationContext) => void;
-    /** `y` is not null. */
-    readonly left: (xs: readonly Datum[], y: Datum, result: Datum[], context: EvaluationContext) => void;
-  },
-): CompiledNode {
-  return withLoop(traits, [a, b], row, (batch, context) => {
-    if (b.constant) {
-      const y = b.row(NO_ROW, context);
-      if (y === null) return nullsAfter(a, batch, context);
-      const result = new Array<Datum>(batch.length);
-      kernels.left(a.values(batch, context), y, result, context);
-      return result;
-    }
-    const result = new Array<Datum>(batch.length);
-    kernels.both(a.values(batch, context), b.values(batch, context), result, context);
     return result;
   });
 }

@@ -1,17 +1,17 @@
 /**
  * The arithmetic operators: + − * / DIV % and unary minus. Integer arithmetic is exact in 64 bits, and overflow raises
- * error 1690. The loops compute with doubles and fall back to bigint only when a result is not a safe integer.
+ * error 1690. It computes with doubles and falls back to bigint only when a result is not a safe integer.
  */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
-import { canonicalInt, type Datum } from '../../types/datum.ts';
+import { canonicalInt } from '../../types/datum.ts';
 import type { Decimal } from '../../types/decimal.ts';
 import { divideDecimals } from '../../types/decimal-division.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { castTo } from '../cast/implicit-cast.ts';
 import { INT64_MAX, INT64_MIN, UINT64_MAX } from '../cast/number-text.ts';
 import { isFixed } from '../cast/operand-cast.ts';
-import { type CompiledNode, kernel2, lift1, lift2, type RowFunction } from '../compiled-node.ts';
+import { type CompiledNode, lift1, lift2 } from '../compiled-node.ts';
 import { hasComputedScale } from '../computed-scale.ts';
 import type { FunctionDefinition, ResolveOptions } from '../definition.ts';
 import { divisionByZero } from '../diagnostics.ts';
@@ -97,154 +97,24 @@ function hexAware(expression: Expression) {
   return bigintType(expression.isBitLiteral !== true);
 }
 
-type Slow = (x: Int | null, y: Int | null) => Datum;
-
-/**
- * The loops of an integer operator. They use doubles while the result is a safe integer and at least `lowest`, and call
- * `slow` otherwise.
- */
-interface IntLoops {
-  readonly row: (left: RowFunction, right: RowFunction, lowest: number, slow: Slow) => RowFunction;
-  readonly both: (xs: readonly Datum[], ys: readonly Datum[], result: Datum[], lowest: number, slow: Slow) => void;
-  readonly left: (xs: readonly Datum[], y: number, result: Datum[], lowest: number, slow: Slow) => void;
-}
-
+/** Uses `inDoubles` while its result is a safe integer in the range of the type, and `exact` otherwise. */
 function intNode(
   call: CallExpression,
   a: CompiledNode,
   b: CompiledNode,
+  inDoubles: (x: number, y: number) => number,
   exact: (x: bigint, y: bigint) => bigint,
-  loops: IntLoops,
 ): CompiledNode {
   const lowest = call.type.unsigned ? 0 : Number.MIN_SAFE_INTEGER;
-  const slow: Slow = (x, y) => (x === null || y === null ? null : checkedInt(call, exact(BigInt(x), BigInt(y))));
-  return kernel2({ type: call.type, pure: true }, a, b, loops.row(a.row, b.row, lowest, slow), {
-    both: (xs, ys, result) => loops.both(xs, ys, result, lowest, slow),
-    left: (xs, y, result) => {
-      if (typeof y === 'number') loops.left(xs, y, result, lowest, slow);
-      else for (let i = 0; i < result.length; i++) result[i] = slow(xs[i] as Int | null, y as bigint);
-    },
+  return lift2({ type: call.type, pure: true }, a, b, (_context, x: Int, y: Int) => {
+    if (typeof x === 'number' && typeof y === 'number') {
+      // Adding 0 turns −0 into 0.
+      const z = inDoubles(x, y) + 0;
+      if (z <= Number.MAX_SAFE_INTEGER && z >= lowest) return z;
+    }
+    return checkedInt(call, exact(BigInt(x), BigInt(y)));
   });
 }
-
-const MAX = Number.MAX_SAFE_INTEGER;
-
-const addition: IntLoops = {
-  row: (left, right, lowest, slow) => (row, context) => {
-    const x = left(row, context);
-    const y = right(row, context);
-    if (typeof x === 'number' && typeof y === 'number') {
-      const z = x + y;
-      if (z <= MAX && z >= lowest) return z;
-    }
-    return slow(x as Int | null, y as Int | null);
-  },
-  both: (xs, ys, result, lowest, slow) => {
-    for (let i = 0; i < result.length; i++) {
-      const x = xs[i];
-      const y = ys[i];
-      if (typeof x === 'number' && typeof y === 'number') {
-        const z = x + y;
-        if (z <= MAX && z >= lowest) {
-          result[i] = z;
-          continue;
-        }
-      }
-      result[i] = slow(x as Int | null, y as Int | null);
-    }
-  },
-  left: (xs, y, result, lowest, slow) => {
-    for (let i = 0; i < result.length; i++) {
-      const x = xs[i];
-      if (typeof x === 'number') {
-        const z = x + y;
-        if (z <= MAX && z >= lowest) {
-          result[i] = z;
-          continue;
-        }
-      }
-      result[i] = slow(x as Int | null, y);
-    }
-  },
-};
-
-const subtraction: IntLoops = {
-  row: (left, right, lowest, slow) => (row, context) => {
-    const x = left(row, context);
-    const y = right(row, context);
-    if (typeof x === 'number' && typeof y === 'number') {
-      const z = x - y;
-      if (z <= MAX && z >= lowest) return z;
-    }
-    return slow(x as Int | null, y as Int | null);
-  },
-  both: (xs, ys, result, lowest, slow) => {
-    for (let i = 0; i < result.length; i++) {
-      const x = xs[i];
-      const y = ys[i];
-      if (typeof x === 'number' && typeof y === 'number') {
-        const z = x - y;
-        if (z <= MAX && z >= lowest) {
-          result[i] = z;
-          continue;
-        }
-      }
-      result[i] = slow(x as Int | null, y as Int | null);
-    }
-  },
-  left: (xs, y, result, lowest, slow) => {
-    for (let i = 0; i < result.length; i++) {
-      const x = xs[i];
-      if (typeof x === 'number') {
-        const z = x - y;
-        if (z <= MAX && z >= lowest) {
-          result[i] = z;
-          continue;
-        }
-      }
-      result[i] = slow(x as Int | null, y);
-    }
-  },
-};
-
-const multiplication: IntLoops = {
-  row: (left, right, lowest, slow) => (row, context) => {
-    const x = left(row, context);
-    const y = right(row, context);
-    if (typeof x === 'number' && typeof y === 'number') {
-      const z = x * y + 0;
-      if (z <= MAX && z >= lowest) return z;
-    }
-    return slow(x as Int | null, y as Int | null);
-  },
-  both: (xs, ys, result, lowest, slow) => {
-    for (let i = 0; i < result.length; i++) {
-      const x = xs[i];
-      const y = ys[i];
-      if (typeof x === 'number' && typeof y === 'number') {
-        const z = x * y + 0;
-        if (z <= MAX && z >= lowest) {
-          result[i] = z;
-          continue;
-        }
-      }
-      result[i] = slow(x as Int | null, y as Int | null);
-    }
-  },
-  left: (xs, y, result, lowest, slow) => {
-    for (let i = 0; i < result.length; i++) {
-      const x = xs[i];
-      if (typeof x === 'number') {
-        const z = x * y + 0;
-        if (z <= MAX && z >= lowest) {
-          result[i] = z;
-          continue;
-        }
-      }
-      result[i] = slow(x as Int | null, y);
-    }
-  },
-};
 
 function realNode(
   call: CallExpression,
@@ -272,38 +142,23 @@ function decimalNode(
   });
 }
 
-const plus = define('+', (call, a, b) => {
-  switch (call.type.class) {
-    case 'int':
-      return intNode(call, a, b, (x, y) => x + y, addition);
-    case 'real':
-      return realNode(call, a, b, (x, y) => x + y);
-    default:
-      return decimalNode(call, a, b, (x, y) => x.add(y));
-  }
-});
+/** An operator on each representation of numbers. */
+interface Operation {
+  readonly double: (x: number, y: number) => number;
+  readonly bigint: (x: bigint, y: bigint) => bigint;
+  readonly decimal: (x: Decimal, y: Decimal) => Decimal;
+}
 
-const minus = define('-', (call, a, b) => {
-  switch (call.type.class) {
-    case 'int':
-      return intNode(call, a, b, (x, y) => x - y, subtraction);
-    case 'real':
-      return realNode(call, a, b, (x, y) => x - y);
-    default:
-      return decimalNode(call, a, b, (x, y) => x.sub(y));
-  }
-});
+function defineOperation(name: ArithmeticOperator, { double, bigint, decimal }: Operation): FunctionDefinition {
+  return define(name, (call, a, b) => {
+    if (call.type.class === 'int') return intNode(call, a, b, double, bigint);
+    return call.type.class === 'real' ? realNode(call, a, b, double) : decimalNode(call, a, b, decimal);
+  });
+}
 
-const times = define('*', (call, a, b) => {
-  switch (call.type.class) {
-    case 'int':
-      return intNode(call, a, b, (x, y) => x * y, multiplication);
-    case 'real':
-      return realNode(call, a, b, (x, y) => x * y);
-    default:
-      return decimalNode(call, a, b, (x, y) => x.mul(y));
-  }
-});
+const plus = defineOperation('+', { double: (x, y) => x + y, bigint: (x, y) => x + y, decimal: (x, y) => x.add(y) });
+const minus = defineOperation('-', { double: (x, y) => x - y, bigint: (x, y) => x - y, decimal: (x, y) => x.sub(y) });
+const times = defineOperation('*', { double: (x, y) => x * y, bigint: (x, y) => x * y, decimal: (x, y) => x.mul(y) });
 
 const divide = define('/', (call, a, b) => {
   const traits = { type: call.type, pure: true };

@@ -35,7 +35,7 @@ import {
 import { inOneTimeScale } from '../cast/timestamp-comparison.ts';
 import { aggregateCollations } from '../collation-aggregation.ts';
 import { comparatorOf } from '../compare.ts';
-import { type CompiledNode, kernel2, lift2, liftRows } from '../compiled-node.ts';
+import { type CompiledNode, lift2, liftRows } from '../compiled-node.ts';
 import type { FunctionDefinition, ResolveOptions } from '../definition.ts';
 import type { CallExpression, ConstantExpression, Expression } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
@@ -334,50 +334,13 @@ function compileComparison(
 ): CompiledNode {
   const [less, equal, greater] = OUTCOMES[name];
   const traits = { type: call.type, pure: true, quiet: true };
-  if (isNumberLike(call)) return compileNumbers(call, a, b, less, equal, greater);
+  if (isNumberLike(call))
+    return lift2(traits, a, b, (_context, x: number, y: number) => (x < y ? less : x > y ? greater : equal));
   const compare = comparatorOf(call.args[0]!.type);
   return lift2(traits, a, b, (_context, x: Datum, y: Datum) => {
     const order = compare(x, y);
     return order < 0 ? less : order > 0 ? greater : equal;
   });
-}
-
-function compileNumbers(
-  call: CallExpression,
-  a: CompiledNode,
-  b: CompiledNode,
-  less: Datum,
-  equal: Datum,
-  greater: Datum,
-): CompiledNode {
-  const left = a.row;
-  const right = b.row;
-  return kernel2(
-    { type: call.type, pure: true, quiet: true },
-    a,
-    b,
-    (row, context) => {
-      const x = left(row, context) as number | null;
-      const y = right(row, context) as number | null;
-      return x === null || y === null ? null : x < y ? less : x > y ? greater : equal;
-    },
-    {
-      both: (xs, ys, result) => {
-        for (let i = 0; i < result.length; i++) {
-          const x = xs[i] as number | null;
-          const y = ys[i] as number | null;
-          result[i] = x === null || y === null ? null : x < y ? less : x > y ? greater : equal;
-        }
-      },
-      left: (xs, constant, result) => {
-        const y = constant as number;
-        for (let i = 0; i < result.length; i++) {
-          const x = xs[i] as number | null;
-          result[i] = x === null ? null : x < y ? less : x > y ? greater : equal;
-        }
-      },
-    },
-  );
 }
 
 function compileNullSafe(call: CallExpression, a: CompiledNode, b: CompiledNode): CompiledNode {
