@@ -129,14 +129,14 @@ function many<K extends ArgumentKind>(
 }
 
 function bridgeMany(body: ManyBody, isText: (index: number, count: number) => boolean, call: CallExpression): ManyBody {
-  const answersBytes = call.type.class === 'bytes';
+  const returnsBytes = call.type.class === 'bytes';
   return (context, values) => {
     for (let i = 0; i < values.length; i++) {
       const value = values[i]!;
       if (value instanceof Uint8Array && isText(i, values.length)) values[i] = binaryStringOf(value);
     }
     const answer = body(context, values);
-    return answersBytes && typeof answer === 'string' ? bytesOfBinaryString(answer) : answer;
+    return returnsBytes && typeof answer === 'string' ? bytesOfBinaryString(answer) : answer;
   };
 }
 
@@ -197,12 +197,12 @@ function liftBody(
   }
 }
 
-function bridgeBytes(body: AnyBody, isText: (index: number) => boolean, answersBytes: boolean): AnyBody {
+function bridgeBytes(body: AnyBody, isText: (index: number) => boolean, returnsBytes: boolean): AnyBody {
   return (context, ...values) => {
     const inputs = (values as Datum[]).map((value, i) =>
       value instanceof Uint8Array && isText(i) ? binaryStringOf(value) : value,
     );
     const answer = body(context, ...(inputs as never[]));
-    return answersBytes && typeof answer === 'string' ? bytesOfBinaryString(answer) : answer;
+    return returnsBytes && typeof answer === 'string' ? bytesOfBinaryString(answer) : answer;
   };
 }

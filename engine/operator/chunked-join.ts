@@ -25,7 +25,7 @@ export class ChunkedJoin implements Operator {
   readonly #right: BlockReader;
   readonly #options: JoinOptions;
   readonly #context: EvaluationContext;
-  #answers: AsyncGenerator<Batch> | undefined;
+  #batches: AsyncGenerator<Batch> | undefined;
   #table: JoinTable | undefined;
   /** For each left row, whether it has matched and whether a comparison was unknown. */
   #matched = new Flags();
@@ -47,14 +47,14 @@ export class ChunkedJoin implements Operator {
   }
 
   open(): void {
-    this.#answers = undefined;
+    this.#batches = undefined;
     this.#matched = new Flags();
     this.#unknown = new Flags();
   }
 
   async next(): Promise<Batch | null> {
-    this.#answers ??= this.#run();
-    const { value, done } = await this.#answers.next();
+    this.#batches ??= this.#run();
+    const { value, done } = await this.#batches.next();
     return done === true ? null : value;
   }
 
@@ -81,7 +81,7 @@ export class ChunkedJoin implements Operator {
 
   async *#probeAll(table: JoinTable): AsyncGenerator<Batch, undefined> {
     const { kind } = this.#options;
-    const answersPairs = kind === 'inner' || kind === 'left';
+    const returnsPairs = kind === 'inner' || kind === 'left';
     const options: JoinOptions = { ...this.#options, kind: kind === 'left' ? 'inner' : kind };
     const asksUnknown = kind === 'null-aware anti' || kind === 'mark';
     let start = 0;
@@ -90,7 +90,7 @@ export class ChunkedJoin implements Operator {
       if (batch === null) return;
       const matched = this.#matched.slice(start, batch.length);
       const probe = new Probe(batch, table, options, this.#context, this.output, matched);
-      if (answersPairs) {
+      if (returnsPairs) {
         for (let pairs = probe.next(); pairs !== null; pairs = probe.next()) {
           if (pairs !== undefined) yield pairs;
           await this.#yieldPoint();
@@ -160,7 +160,7 @@ export class ChunkedJoin implements Operator {
   close(): ValueOrPromise<void> {
     this.#table?.release();
     this.#table = undefined;
-    this.#answers = undefined;
+    this.#batches = undefined;
     this.#context.memory.release(this.#charged);
     this.#charged = 0;
   }

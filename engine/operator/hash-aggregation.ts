@@ -55,7 +55,7 @@ export class HashAggregation implements Operator {
   #accumulators: readonly Accumulator[] = [];
   #overflow: HashSpill | undefined;
   /** The spill state of the DISTINCT aggregates. */
-  #asides: readonly DistinctSpill[] = [];
+  #distinctSpills: readonly DistinctSpill[] = [];
   #position: number | undefined;
   #charged = 0;
 
@@ -79,7 +79,7 @@ export class HashAggregation implements Operator {
     return chain(this.#release(), () => {
       this.#position = undefined;
       this.#accumulators = this.#aggregates.map((aggregate) => aggregate.accumulator());
-      this.#asides = this.#aggregates.flatMap(({ distinctArgs }, a) =>
+      this.#distinctSpills = this.#aggregates.flatMap(({ distinctArgs }, a) =>
         distinctArgs === undefined
           ? []
           : [new DistinctSpill(this.#accumulators[a]!, distinctArgs, this.#input.output, this.#context)],
@@ -93,7 +93,7 @@ export class HashAggregation implements Operator {
     if (this.#groupBy.length === 0) for (const accumulator of this.#accumulators) accumulator.reserve(1);
     const consumed = drain(this.#input, this.#context, (batch) => this.#consume(batch));
     return chain(
-      chain(consumed, () => forEachSequentially(this.#asides, (aside) => aside.settle())),
+      chain(consumed, () => forEachSequentially(this.#distinctSpills, (spill) => spill.settle())),
       () => this.#emit(0),
     );
   }
@@ -106,7 +106,7 @@ export class HashAggregation implements Operator {
       if (isOneGroup && accumulator.addRows !== undefined) accumulator.addRows(batch.length);
       else accumulator.add(batch, groups, this.#context);
     }
-    const followed = forEachSequentially(this.#asides, (aside) => aside.follow(batch));
+    const followed = forEachSequentially(this.#distinctSpills, (spill) => spill.follow(batch));
     if (isOneGroup) return followed;
     if (this.#overflow === undefined) this.#charge();
     else return chain(followed, () => this.#overflow?.add(batch, groups));
@@ -173,10 +173,10 @@ export class HashAggregation implements Operator {
     this.#forget();
     const overflow = this.#overflow;
     this.#overflow = undefined;
-    const asides = this.#asides;
-    this.#asides = [];
+    const distinctSpills = this.#distinctSpills;
+    this.#distinctSpills = [];
     return chain(
-      forEachSequentially(asides, (aside) => aside.close()),
+      forEachSequentially(distinctSpills, (spill) => spill.close()),
       () => overflow?.close(),
     );
   }

@@ -69,7 +69,7 @@ export class JoinTable {
     const columns = this.#evaluate(this.#options.rightKeys, batch);
     const keys = this.#keys.assign(columns, batch.length, true);
     for (let i = 0; i < batch.length; i++) {
-      if (this.#isUnhashed(columns, i)) this.#keepAside(columns, i, start + i);
+      if (this.#isUnhashed(columns, i)) this.#keepUnhashed(columns, i, start + i);
       else this.#chain(keys[i]!, start + i);
     }
     const bytes = rowBytes + batch.length * CHAIN_BYTES + this.#keys.bytes - before;
@@ -103,7 +103,7 @@ export class JoinTable {
     return false;
   }
 
-  #keepAside(columns: readonly (readonly Datum[])[], index: number, row: number): void {
+  #keepUnhashed(columns: readonly (readonly Datum[])[], index: number, row: number): void {
     this.#following[row] = -1;
     if (this.#options.kind !== 'null-aware anti' && this.#options.kind !== 'mark') return;
     const parts = columns.map((values, c) =>

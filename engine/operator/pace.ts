@@ -80,11 +80,11 @@ export class Paced implements Operator {
 
   next(): ValueOrPromise<Batch | null> {
     const rest = this.#rest;
-    if (rest !== null) return chain(this.#pace.pause(), () => this.#piece(rest, this.#start));
-    return chain(this.#input.next(), (batch) => batch && this.#piece(batch, 0));
+    if (rest !== null) return chain(this.#pace.pause(), () => this.#slice(rest, this.#start));
+    return chain(this.#input.next(), (batch) => batch && this.#slice(batch, 0));
   }
 
-  #piece(batch: Batch, start: number): Batch {
+  #slice(batch: Batch, start: number): Batch {
     this.#start = Math.min(batch.length, start + this.#pace.nextRows());
     this.#rest = this.#start < batch.length ? batch : null;
     return sliceBatch(batch, start, this.#start);

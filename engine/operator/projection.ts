@@ -16,9 +16,9 @@ import type { Operator } from './operator.ts';
 type Project = (batch: Batch, expressions: readonly CompiledExpression[], context: EvaluationContext) => Batch;
 
 /** The target size of an output batch with long values. */
-const PIECE_BYTES = 1024 * 1024;
+const SLICE_BYTES = 1024 * 1024;
 /** The size of the first batch, before the length of the values is known. */
-const FIRST_PIECE_ROWS = 1;
+const FIRST_SLICE_ROWS = 1;
 
 export class Projection implements Operator {
   readonly output: readonly FieldType[];
@@ -30,7 +30,7 @@ export class Projection implements Operator {
   /** The batch that is being split, and the position in it. */
   #rest: Batch | null = null;
   #start = 0;
-  #pieceRows = FIRST_PIECE_ROWS;
+  #sliceRows = FIRST_SLICE_ROWS;
 
   constructor(input: Operator, expressions: readonly CompiledExpression[], context: EvaluationContext) {
     this.output = expressions.map((expression) => expression.type);
@@ -47,25 +47,25 @@ export class Projection implements Operator {
   }
 
   next(): ValueOrPromise<Batch | null> {
-    if (this.#rest !== null) return this.#nextPiece(this.#rest);
+    if (this.#rest !== null) return this.#nextSlice(this.#rest);
     return chain(this.#input.next(), (batch) => {
       if (batch === null) return null;
       this.#context.checkInterrupted();
       if (!this.#mayBeLong) return this.#project(batch, this.#expressions, this.#context);
       this.#start = 0;
-      return this.#nextPiece(batch);
+      return this.#nextSlice(batch);
     });
   }
 
-  #nextPiece(batch: Batch): Batch {
+  #nextSlice(batch: Batch): Batch {
     const start = this.#start;
-    const end = Math.min(start + this.#pieceRows, batch.length);
+    const end = Math.min(start + this.#sliceRows, batch.length);
     const rows = start === 0 && end === batch.length ? batch : sliceBatch(batch, start, end);
-    const piece = this.#project(rows, this.#expressions, this.#context);
-    this.#pieceRows = Math.max(1, Math.floor((PIECE_BYTES * piece.length) / batchBytes(piece)));
+    const slice = this.#project(rows, this.#expressions, this.#context);
+    this.#sliceRows = Math.max(1, Math.floor((SLICE_BYTES * slice.length) / batchBytes(slice)));
     this.#start = end;
     this.#rest = end < batch.length ? batch : null;
-    return piece;
+    return slice;
   }
 
   close(): ValueOrPromise<void> {

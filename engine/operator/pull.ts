@@ -87,11 +87,11 @@ export function forEachSequentially<T>(
 ): ValueOrPromise<void> {
   for (let i = 0; i < items.length; i++) {
     const done = action(items[i]!);
-    if (isPromise(done)) return inTurnLater(items.slice(i + 1), action, done);
+    if (isPromise(done)) return continueSequentially(items.slice(i + 1), action, done);
   }
 }
 
-async function inTurnLater<T>(
+async function continueSequentially<T>(
   items: readonly T[],
   action: (item: T) => ValueOrPromise<void>,
   first: Promise<void>,

@@ -33,9 +33,9 @@ export class RunningWindow implements Operator {
   readonly #input: Operator;
   readonly #options: WindowOptions;
   readonly #context: EvaluationContext;
-  readonly #partition: Neighbours;
-  readonly #peers: Neighbours;
-  #answers: AsyncGenerator<Batch, undefined> | undefined;
+  readonly #partition: GroupBoundaries;
+  readonly #peers: GroupBoundaries;
+  #batches: AsyncGenerator<Batch, undefined> | undefined;
   /** The rows from earlier batches that are waiting for their last peer. */
   #waiting: SpillableRowBuffer;
   #accumulators: readonly (Accumulator | undefined)[] = [];
@@ -50,20 +50,20 @@ export class RunningWindow implements Operator {
     this.#input = input;
     this.#options = options;
     this.#context = context;
-    this.#partition = new Neighbours(options.partitionBy, context);
+    this.#partition = new GroupBoundaries(options.partitionBy, context);
     const orderBy = options.orderBy.map((item) => item.expression);
-    this.#peers = new Neighbours(orderBy, context);
+    this.#peers = new GroupBoundaries(orderBy, context);
     this.#waiting = new SpillableRowBuffer(input.output, context);
   }
 
   open(): ValueOrPromise<void> {
-    this.#answers = undefined;
+    this.#batches = undefined;
     return this.#input.open();
   }
 
   async next(): Promise<Batch | null> {
-    this.#answers ??= this.#run();
-    const { value, done } = await this.#answers.next();
+    this.#batches ??= this.#run();
+    const { value, done } = await this.#batches.next();
     return done === true ? null : value;
   }
 
@@ -168,7 +168,7 @@ export class RunningWindow implements Operator {
 
   close(): ValueOrPromise<void> {
     this.#forget();
-    this.#answers = undefined;
+    this.#batches = undefined;
     return chain(this.#waiting.close(), () => this.#input.close());
   }
 }
@@ -188,7 +188,7 @@ export function argumentsOf(each: CompiledWindowFunction, batch: Batch, context:
 }
 
 /** Detects where the keys of sorted rows change, across batch boundaries. */
-export class Neighbours {
+export class GroupBoundaries {
   readonly #keys: readonly CompiledExpression[];
   readonly #comparators: readonly Comparator[];
   readonly #context: EvaluationContext;

@@ -33,7 +33,7 @@ export class SetOperation implements Operator {
   /** The number of right rows in each group. */
   #counts: number[] = [];
   /** For DISTINCT, the groups that have already been returned. */
-  #answered = new Set<number>();
+  #returned = new Set<number>();
   #overflow: HashSpill | undefined;
   #built = false;
   #charged = 0;
@@ -108,8 +108,8 @@ export class SetOperation implements Operator {
   #admits(group: number): boolean {
     const count = this.#counts[group] ?? 0;
     if (!this.#options.all) {
-      if (count > 0 !== (this.#options.kind === 'intersect') || this.#answered.has(group)) return false;
-      this.#answered.add(group);
+      if (count > 0 !== (this.#options.kind === 'intersect') || this.#returned.has(group)) return false;
+      this.#returned.add(group);
       return true;
     }
     if (count > 0) this.#counts[group] = count - 1;
@@ -121,7 +121,7 @@ export class SetOperation implements Operator {
     this.#charged = 0;
     this.#grouping = new Grouping(this.#columns, false);
     this.#counts = [];
-    this.#answered = new Set();
+    this.#returned = new Set();
   }
 
   #release(): ValueOrPromise<void> {

@@ -12,7 +12,7 @@ import type { Batch } from '../vector/batch.ts';
 import { batchBytes, MAX_BATCH_ROWS, plainVector, RowStore, sliceBatch } from '../vector/row-store.ts';
 import type { Operator } from './operator.ts';
 import { forEachSequentially, pull } from './pull.ts';
-import { isRunning, Neighbours, RunningWindow } from './running-window.ts';
+import { GroupBoundaries, isRunning, RunningWindow } from './running-window.ts';
 import type { SortItem } from './sorted-rows.ts';
 import { type CompiledWindowFunction, computeWindow, Partition } from './window-partition.ts';
 
@@ -32,7 +32,7 @@ export class Window implements Operator {
   readonly #input: Operator;
   readonly #options: WindowOptions;
   readonly #context: EvaluationContext;
-  readonly #neighbours: Neighbours;
+  readonly #boundaries: GroupBoundaries;
   /** The rows of the current partition. */
   #store: RowStore;
   /** The results of completed partitions. */
@@ -45,7 +45,7 @@ export class Window implements Operator {
     this.#input = input;
     this.#options = options;
     this.#context = context;
-    this.#neighbours = new Neighbours(options.partitionBy, context);
+    this.#boundaries = new GroupBoundaries(options.partitionBy, context);
     this.#store = new RowStore(input.output);
   }
 
@@ -66,7 +66,7 @@ export class Window implements Operator {
     const bytes = batchBytes(batch);
     this.#context.memory.consume(bytes);
     this.#charged += bytes;
-    const changes = this.#neighbours.changes(batch);
+    const changes = this.#boundaries.changes(batch);
     const ends: number[] = [];
     for (let row = 0; row < batch.length; row++) if (changes[row] !== 0) ends.push(row);
     let start = 0;
@@ -104,12 +104,12 @@ export class Window implements Operator {
     if (end < batch.length) return answer;
     this.#results.shift();
     this.#offset = 0;
-    if (this.#results.length === 0) this.#releaseAnswered();
+    if (this.#results.length === 0) this.#releaseReturned();
     return answer;
   }
 
   /** Releases the memory of the rows already returned. Only the start of the next partition remains. */
-  #releaseAnswered(): void {
+  #releaseReturned(): void {
     const kept = this.#store.length === 0 ? 0 : batchBytes(this.#store.view());
     this.#context.memory.release(this.#charged - kept);
     this.#charged = kept;

@@ -24,7 +24,7 @@ interface Watched {
   /** The number of rows that queries have read, with exponential decay (`HALF_LIFE_MS`). */
   read: number;
   atMs: number;
-  hasCopy: boolean;
+  hasReplica: boolean;
   /** The table gets no replica before this time. */
   refusedUntilMs: number;
   reason: string;
@@ -45,11 +45,11 @@ export class AutomaticTables {
   }
 
   has(table: number): boolean {
-    return this.#watched.get(table)?.hasCopy === true;
+    return this.#watched.get(table)?.hasReplica === true;
   }
 
-  #those(haveCopy: boolean): (readonly [number, Watched])[] {
-    return [...this.#watched].filter(([, { hasCopy }]) => hasCopy === haveCopy);
+  #those(haveReplica: boolean): (readonly [number, Watched])[] {
+    return [...this.#watched].filter(([, { hasReplica }]) => hasReplica === haveReplica);
   }
 
   /** Returns the tables that have an automatic replica. */
@@ -75,7 +75,7 @@ export class AutomaticTables {
     const known = this.#watched.get(table);
     if (known !== undefined) return known;
     if (this.#watched.size >= MAX_WATCHED) this.#forgetLeast(nowMs);
-    const watched = { read: 0, atMs: nowMs, hasCopy: false, refusedUntilMs: nowMs, reason: 'is read too seldom' };
+    const watched = { read: 0, atMs: nowMs, hasReplica: false, refusedUntilMs: nowMs, reason: 'is read too seldom' };
     this.#watched.set(table, watched);
     return watched;
   }
@@ -90,14 +90,14 @@ export class AutomaticTables {
    */
   begin(table: number, { rows, columns }: { readonly rows: number; readonly columns: number }, nowMs: number): boolean {
     const watched = this.#watched.get(table);
-    if (watched === undefined || watched.hasCopy || nowMs < watched.refusedUntilMs) return false;
+    if (watched === undefined || watched.hasReplica || nowMs < watched.refusedUntilMs) return false;
     const read = readNow(watched, nowMs);
     if (read < WORTH_READS * Math.max(rows, MANY_ROWS)) return false;
     if (rows * columns * LEAST_COLUMN_BYTES > this.#budget.diskBytes) {
       this.end(table, `would take more than ${megabytes(this.#budget.diskBytes)} MB of disk`, nowMs);
       return false;
     }
-    watched.hasCopy = true;
+    watched.hasReplica = true;
     watched.reason = `queries over many rows read ${Math.round(read)} rows lately, the table has about ${rows}`;
     return true;
   }
@@ -105,7 +105,7 @@ export class AutomaticTables {
   /** Keeps a replica whose files remain from before a restart. */
   resume(table: number, nowMs: number): void {
     const watched = this.#watch(table, nowMs);
-    watched.hasCopy = true;
+    watched.hasReplica = true;
     watched.reason = 'had a copy before the server started';
   }
 
@@ -113,20 +113,20 @@ export class AutomaticTables {
   end(table: number, reason: string, nowMs: number): void {
     const watched = this.#watched.get(table);
     if (watched === undefined) return;
-    watched.hasCopy = false;
+    watched.hasReplica = false;
     watched.refusedUntilMs = nowMs + REFUSED_MS;
     watched.reason = reason;
   }
 
   /** Forgets tables that were dropped. */
-  keepOnly(isThere: (table: number) => boolean): void {
-    for (const table of this.#watched.keys()) if (!isThere(table)) this.#watched.delete(table);
+  keepOnly(exists: (table: number) => boolean): void {
+    for (const table of this.#watched.keys()) if (!exists(table)) this.#watched.delete(table);
   }
 
   /** Drops idle replicas, and then the least read ones until the total size is within the budget. */
   trim(sizes: ReadonlyMap<number, ReplicaSize>, nowMs: number): void {
-    for (const [table, { hasCopy, atMs }] of this.#watched) {
-      if (hasCopy && nowMs - atMs > IDLE_MS) this.end(table, 'has not been read for long', nowMs);
+    for (const [table, { hasReplica, atMs }] of this.#watched) {
+      if (hasReplica && nowMs - atMs > IDLE_MS) this.end(table, 'has not been read for long', nowMs);
     }
     for (;;) {
       const kept = this.#those(true);
@@ -138,7 +138,7 @@ export class AutomaticTables {
   }
 
   /** Drops the least read automatic replica, to free memory for an explicitly requested one. */
-  giveWay(nowMs: number): void {
+  evictLeastRead(nowMs: number): void {
     const least = leastRead(this.#those(true), nowMs);
     if (least !== undefined) this.end(least, 'gave way to a copy that was asked for', nowMs);
   }

@@ -45,9 +45,9 @@ export class ColumnarQueries implements PlanOffload {
     const execution = { plan, run, session, writer };
     return chain(run.transaction.consistentReader(), (reader) => {
       const ts = run.transaction.committedReadTs;
-      const way = this.#columns.way();
-      const relay = ts === undefined ? undefined : relayOf(execution, { columnsAt: ts, spread: way.spread });
-      if (way.spread !== undefined && readsRows(run) && repeatsParts(plan.physical)) {
+      const route = this.#columns.route();
+      const relay = ts === undefined ? undefined : relayOf(execution, { columnsAt: ts, spread: route.spread });
+      if (route.spread !== undefined && readsRows(run) && repeatsParts(plan.physical)) {
         return this.#rows(execution, new ColumnsUnavailable('a part of the query is computed for each row'));
       }
       if (ts === undefined || relay === undefined) {
@@ -60,8 +60,8 @@ export class ColumnarQueries implements PlanOffload {
       const query = new ColumnarQuery(plan, {
         start: async () => {
           const limitMs = readsRows(run) ? MAX_LAG_WAIT_MS : Number.POSITIVE_INFINITY;
-          const patience = { limitMs, checkInterrupted: () => run.checkInterrupted() };
-          const { host, nodes } = await way.reach(plan.columnarTables, ts, patience);
+          const waitLimit = { limitMs, checkInterrupted: () => run.checkInterrupted() };
+          const { host, nodes } = await route.reach(plan.columnarTables, ts, waitLimit);
           return relay(host, reader, nodes);
         },
         rows: (reason) => this.#rows(execution, reason),
@@ -95,7 +95,7 @@ function readsRows(run: StatementRun): boolean {
   return readEngines(run.variable('tidb_isolation_read_engines').value).rows;
 }
 
-interface Ways {
+interface Engines {
   /** Rejects with ColumnsUnavailable. */
   start(): Promise<Operator>;
   /** Runs the query on the row store. Throws if the session forbids that. */
@@ -107,19 +107,19 @@ interface Ways {
 class ColumnarQuery implements Operator {
   readonly output: readonly FieldType[];
   readonly #plan: SelectPlan;
-  readonly #ways: Ways;
+  readonly #engines: Engines;
   #source: Operator | undefined;
-  #hasAnswered = false;
+  #hasReturnedRows = false;
 
-  constructor(plan: SelectPlan, ways: Ways) {
+  constructor(plan: SelectPlan, engines: Engines) {
     this.output = plan.columns.map(({ type }) => type);
     this.#plan = plan;
-    this.#ways = ways;
+    this.#engines = engines;
   }
 
   async open(): Promise<void> {
     try {
-      this.#source = await this.#ways.start();
+      this.#source = await this.#engines.start();
       await this.#source.open();
     } catch (error) {
       await this.#readRows(error);
@@ -129,11 +129,11 @@ class ColumnarQuery implements Operator {
   async next(): Promise<Batch | null> {
     try {
       const batch = await this.#opened().next();
-      if (!this.#hasAnswered) this.#ways.begun();
-      this.#hasAnswered = true;
+      if (!this.#hasReturnedRows) this.#engines.begun();
+      this.#hasReturnedRows = true;
       return batch;
     } catch (error) {
-      if (this.#hasAnswered) throw error;
+      if (this.#hasReturnedRows) throw error;
       await this.#readRows(error);
       return this.next();
     }
@@ -148,11 +148,11 @@ class ColumnarQuery implements Operator {
     if (!(error instanceof ColumnsUnavailable)) throw error;
     await this.#source?.close();
     this.#source = undefined;
-    const outcome = await this.#ways.rows(error);
+    const outcome = await this.#engines.rows(error);
     if (outcome.kind !== 'rows')
       throw new Error(`a query with ${this.#plan.columns.length} columns returned no result set`);
     this.#source = outcome.source;
-    this.#hasAnswered = true;
+    this.#hasReturnedRows = true;
     await outcome.source.open();
   }
 

@@ -58,13 +58,13 @@ export interface ColumnarSettings {
   /** Enables automatic replicas for frequently scanned tables, and limits their total size. */
   readonly automatic?: Budget | undefined;
   /** Called when an automatic replica is created or dropped. */
-  readonly onAutomatic?: ((table: string, hasCopy: boolean, reason: string) => void) | undefined;
+  readonly onAutomatic?: ((table: string, hasReplica: boolean, reason: string) => void) | undefined;
   /** Called when a replica fails. The replica is then rebuilt. */
   readonly onFailure?: ((table: string, reason: string) => void) | undefined;
 }
 
 /** Limits how long a query waits for its replicas to catch up. */
-export interface Patience {
+export interface WaitLimit {
   readonly limitMs: number;
   /** Called periodically during the wait. */
   checkInterrupted(): void;
@@ -76,7 +76,7 @@ export class ColumnarReplicas implements ColumnarStatus {
   readonly #catalog: Catalog;
   readonly #settings: ColumnarSettings;
   /** By table id. */
-  readonly #copies = new Map<number, ReplicaFeeder>();
+  readonly #replicas = new Map<number, ReplicaFeeder>();
   /** The receivers of acknowledgements, by replica number. */
   readonly #channels = new Map<number, (ack: ReplicaAck) => void>();
   /** The tables whose replica has failed and is waiting to be rebuilt. */
@@ -91,7 +91,7 @@ export class ColumnarReplicas implements ColumnarStatus {
   #lastNumber = 0;
   #processes = 0;
   #isClosed = false;
-  #isResting = false;
+  #isSuspended = false;
   /** Changes whenever a table gains or loses its replica. */
   epoch = 0;
 
@@ -112,7 +112,7 @@ export class ColumnarReplicas implements ColumnarStatus {
   /** Returns the tables that should have a replica, by id. */
   #wanted(): Map<number, TableInfo> {
     const wanted = new Map<number, TableInfo>();
-    if (this.#isResting) return wanted;
+    if (this.#isSuspended) return wanted;
     for (const { tables } of this.#catalog.snapshot().databases.values()) {
       for (const table of tables.values()) if (this.#isWanted(table)) wanted.set(table.id, table);
     }
@@ -128,7 +128,7 @@ export class ColumnarReplicas implements ColumnarStatus {
   /** EXCHANGE PARTITION passes a physical table to another table, which may have a replica too. */
   readonly #keepsFiles = (id: number): boolean => {
     const table = this.#ownerOf(id);
-    return table !== undefined && !this.#isResting && this.#isWanted(table);
+    return table !== undefined && !this.#isSuspended && this.#isWanted(table);
   };
 
   #isWanted(table: TableInfo): boolean {
@@ -159,9 +159,9 @@ export class ColumnarReplicas implements ColumnarStatus {
   #follow(): void {
     if (this.#isClosed) return;
     const wanted = this.#wanted();
-    for (const [id, copy] of this.#copies) {
+    for (const [id, replica] of this.#replicas) {
       const table = wanted.get(id);
-      if (table !== undefined) copy.define(table, this.#keepsFiles);
+      if (table !== undefined) replica.define(table, this.#keepsFiles);
       else this.#drop(id, this.#keepsFiles);
     }
     for (const [id, { timer }] of this.#failures) {
@@ -171,21 +171,21 @@ export class ColumnarReplicas implements ColumnarStatus {
     }
     this.#automatic?.keepOnly((id) => this.#catalog.snapshot().tableById(id)?.id === id);
     for (const table of wanted.values()) {
-      if (!this.#copies.has(table.id) && !this.#failures.has(table.id)) this.#make(table, 0);
+      if (!this.#replicas.has(table.id) && !this.#failures.has(table.id)) this.#make(table, 0);
     }
     if (wanted.size > 0) this.#keepProcess();
     else if (this.#host !== undefined) this.#lingering ??= this.#env.timers.after(LINGER_MS, () => this.#endProcess());
   }
 
   /** Suspends the local replicas while columnar nodes hold the replicas, or resumes them. */
-  rest(isResting: boolean): void {
-    this.#isResting = isResting;
+  suspend(isSuspended: boolean): void {
+    this.#isSuspended = isSuspended;
     this.#follow();
   }
 
   #make(table: TableInfo, failures: number): void {
     const host = this.#running();
-    const copy = new ReplicaFeeder(table, {
+    const replica = new ReplicaFeeder(table, {
       env: this.#env,
       storage: this.#storage,
       feed: this.#settings.feed,
@@ -204,10 +204,10 @@ export class ColumnarReplicas implements ColumnarStatus {
         };
       },
       changed: () => this.epoch++,
-      failed: (reason, readyMs) => this.#failed(copy.table, reason, readyMs > STEADY_MS ? 0 : failures),
+      failed: (reason, readyMs) => this.#failed(replica.table, reason, readyMs > STEADY_MS ? 0 : failures),
     });
-    this.#copies.set(table.id, copy);
-    void copy.start();
+    this.#replicas.set(table.id, replica);
+    void replica.start();
   }
 
   #failed(table: TableInfo, reason: string, failures: number): void {
@@ -223,15 +223,15 @@ export class ColumnarReplicas implements ColumnarStatus {
     // The failure is recorded first, because a change recreates every wanted replica that is not waiting for a retry.
     this.#failures.set(table.id, { count: failures + 1, timer });
     const nowMs = this.#env.clock.monotonicMs();
-    if (columnarReplicasOf(table) > 0) this.#change((automatic) => automatic.giveWay(nowMs));
+    if (columnarReplicasOf(table) > 0) this.#change((automatic) => automatic.evictLeastRead(nowMs));
     else this.#change((automatic) => automatic.end(table.id, reason, nowMs));
   }
 
   #drop(tableId: number, keepsFiles?: KeepsFiles): void {
-    const copy = this.#copies.get(tableId);
-    if (copy === undefined) return;
-    this.#copies.delete(tableId);
-    copy.end(keepsFiles);
+    const replica = this.#replicas.get(tableId);
+    if (replica === undefined) return;
+    this.#replicas.delete(tableId);
+    replica.end(keepsFiles);
     this.epoch++;
   }
 
@@ -270,7 +270,7 @@ export class ColumnarReplicas implements ColumnarStatus {
   }
 
   #trim(): void {
-    const sizes = new Map([...this.#copies].map(([id, { size }]) => [id, size]));
+    const sizes = new Map([...this.#replicas].map(([id, { size }]) => [id, size]));
     this.#change((automatic) => automatic.trim(sizes, this.#env.clock.monotonicMs()));
   }
 
@@ -312,10 +312,10 @@ export class ColumnarReplicas implements ColumnarStatus {
       // A process that was stopped on purpose may exit after its successor has taken over the replicas.
       if (this.#host !== host) return;
       this.#host = undefined;
-      for (const copy of [...this.#copies.values()]) copy.fail(error);
+      for (const replica of [...this.#replicas.values()]) replica.fail(error);
     });
     host.stoppingMs = STOPPING_MS;
-    host.onCopied = (number, body) => this.#channels.get(number)?.(decodeReplicaAck(body));
+    host.onReplicaAck = (number, body) => this.#channels.get(number)?.(decodeReplicaAck(body));
     this.#host = host;
     return host;
   }
@@ -340,19 +340,19 @@ export class ColumnarReplicas implements ColumnarStatus {
 
   /** The number of replicas that were restored from their files. */
   get resumed(): number {
-    return [...this.#copies.values()].filter((copy) => copy.hasResumed).length;
+    return [...this.#replicas.values()].filter((replica) => replica.hasResumed).length;
   }
 
   get readyCount(): number {
-    return [...this.#copies.values()].filter((copy) => copy.isReady).length;
+    return [...this.#replicas.values()].filter((replica) => replica.isReady).length;
   }
 
   /** The timestamp up to which all ready replicas have every commit, or undefined if none is ready. */
   get reachedTs(): Ts | undefined {
     let reached: Ts | undefined;
-    for (const copy of this.#copies.values()) {
-      const { reachedTs } = copy;
-      if (copy.isReady && reachedTs !== undefined)
+    for (const replica of this.#replicas.values()) {
+      const { reachedTs } = replica;
+      if (replica.isReady && reachedTs !== undefined)
         reached = reached === undefined || reachedTs < reached ? reachedTs : reached;
     }
     return reached;
@@ -360,26 +360,26 @@ export class ColumnarReplicas implements ColumnarStatus {
 
   /** Returns the status of each local replica, for a columnar node to report to gateways. */
   tables(): readonly NodeTable[] {
-    return [...this.#copies].map(([id, copy]) => ({
+    return [...this.#replicas].map(([id, replica]) => ({
       id,
-      isAvailable: copy.isReady,
-      loadedRows: copy.loadedRows,
-      memoryBytes: copy.size.memoryBytes,
-      diskBytes: copy.size.diskBytes,
+      isAvailable: replica.isReady,
+      loadedRows: replica.loadedRows,
+      memoryBytes: replica.size.memoryBytes,
+      diskBytes: replica.size.diskBytes,
     }));
   }
 
   isReady(tableId: number): boolean {
-    return this.#copies.get(tableId)?.isReady === true;
+    return this.#replicas.get(tableId)?.isReady === true;
   }
 
   statusOf(table: TableInfo): ColumnarReplicaStatus {
-    const copy = this.#copies.get(table.id);
-    const { memoryBytes = 0, diskBytes = 0 } = copy?.size ?? {};
+    const replica = this.#replicas.get(table.id);
+    const { memoryBytes = 0, diskBytes = 0 } = replica?.size ?? {};
     const reason = columnarReplicasOf(table) > 0 ? undefined : this.#automatic?.reasonOf(table.id);
     return {
-      isAvailable: copy?.isReady === true,
-      progress: copy === undefined ? 0 : this.#progressOf(copy),
+      isAvailable: replica?.isReady === true,
+      progress: replica === undefined ? 0 : this.#progressOf(replica),
       isAutomatic: this.isAutomatic(table.id),
       reason,
       memoryBytes,
@@ -396,24 +396,24 @@ export class ColumnarReplicas implements ColumnarStatus {
    * Returns the replica process once the replicas have every commit up to `ts`. Rejects with ColumnsUnavailable if a
    * replica was dropped or does not catch up in time. Also rejects with any error that `checkInterrupted` throws.
    */
-  async reach(tables: readonly number[], ts: Ts, { limitMs, checkInterrupted }: Patience): Promise<HelperHost> {
-    const copies = tables.map((id) => this.#copies.get(id));
+  async reach(tables: readonly number[], ts: Ts, { limitMs, checkInterrupted }: WaitLimit): Promise<HelperHost> {
+    const replicas = tables.map((id) => this.#replicas.get(id));
     const host = this.#host;
-    if (host === undefined || copies.some((copy) => copy?.isReady !== true)) {
+    if (host === undefined || replicas.some((replica) => replica?.isReady !== true)) {
       throw new ColumnsUnavailable('a table has no available columnar replica');
     }
-    const reached = Promise.all(copies.map(async (copy) => copy?.reach(ts))).then(
+    const reached = Promise.all(replicas.map(async (replica) => replica?.reach(ts))).then(
       () => true,
       recoverWith(() => false),
     );
     const { clock, timers } = this.#env;
     const endMs = clock.monotonicMs() + limitMs;
     for (;;) {
-      const isThere = await within(timers, POLL_MS, reached);
-      if (isThere === true) return host;
+      const hasReached = await within(timers, POLL_MS, reached);
+      if (hasReached === true) return host;
       checkInterrupted();
-      const isLate = isThere === undefined && clock.monotonicMs() > endMs;
-      if (isLate || isThere === false) throw new ColumnsUnavailable('a columnar replica is lagging');
+      const isLate = hasReached === undefined && clock.monotonicMs() > endMs;
+      if (isLate || hasReached === false) throw new ColumnsUnavailable('a columnar replica is lagging');
     }
   }
 
@@ -423,7 +423,7 @@ export class ColumnarReplicas implements ColumnarStatus {
     this.#releaseHistory?.();
     this.#catalog.onChange = undefined;
     for (const { timer } of this.#failures.values()) timer.cancel();
-    for (const id of [...this.#copies.keys()]) this.#drop(id);
+    for (const id of [...this.#replicas.keys()]) this.#drop(id);
     this.#endProcess();
   }
 }

@@ -10,7 +10,7 @@ import type { PartSource } from '../offload/parts.ts';
 import type { ShardedReplicas } from '../offload/task.ts';
 import { columnarReplicasOf } from '../schema/catalog/columnar-replicas.ts';
 import type { ColumnarReplicaStatus, ColumnarStatus } from '../session/state/columnar-status.ts';
-import type { ColumnarReplicas, Patience } from './columnar-replicas.ts';
+import type { ColumnarReplicas, WaitLimit } from './columnar-replicas.ts';
 import type { ColumnarNodes } from './nodes/columnar-nodes.ts';
 
 /** The route from one query to the replicas. */
@@ -20,7 +20,7 @@ export interface ColumnarRoute {
   reach(
     tables: readonly number[],
     ts: Ts,
-    patience: Patience,
+    waitLimit: WaitLimit,
   ): Promise<{ readonly host: QueryHost; readonly nodes?: PartSource | undefined }>;
 }
 
@@ -33,11 +33,11 @@ export class ColumnarRouter implements ColumnarStatus {
     this.#replicas = replicas;
     this.#nodes = nodes;
     this.#tableRows = tableRows;
-    if (nodes !== undefined) nodes.onChange = () => replicas.rest(nodes.isThere);
+    if (nodes !== undefined) nodes.onChange = () => replicas.suspend(nodes.hasNodes);
   }
 
   #others(): ColumnarNodes | undefined {
-    return this.#nodes?.isThere === true ? this.#nodes : undefined;
+    return this.#nodes?.hasNodes === true ? this.#nodes : undefined;
   }
 
   /** Changes whenever a table gains or loses its replica. */
@@ -58,11 +58,11 @@ export class ColumnarRouter implements ColumnarStatus {
     return (this.#others() ?? this.#replicas).isReady(tableId);
   }
 
-  way(): ColumnarRoute {
+  route(): ColumnarRoute {
     const replicas = this.#replicas;
     return (
-      this.#others()?.way() ?? {
-        reach: async (tables, ts, patience) => ({ host: await replicas.reach(tables, ts, patience) }),
+      this.#others()?.route() ?? {
+        reach: async (tables, ts, waitLimit) => ({ host: await replicas.reach(tables, ts, waitLimit) }),
       }
     );
   }

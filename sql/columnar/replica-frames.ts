@@ -19,16 +19,16 @@ import { isPromise, NO_TS, type Ts, type ValueOrPromise } from '../../base/index
  * | end | Stops replication and keeps the files. |
  * | forget | Drops the replica and its files. |
  */
-const ORDERS = ['resume', 'begin', 'define', 'load', 'change', 'resolve', 'end', 'forget', 'resolve-all'] as const;
+const COMMANDS = ['resume', 'begin', 'define', 'load', 'change', 'resolve', 'end', 'forget', 'resolve-all'] as const;
 
-export type ReplicaCommand = (typeof ORDERS)[number];
+export type ReplicaCommand = (typeof COMMANDS)[number];
 
 export function orderBytes(order: ReplicaCommand): Uint8Array {
-  return Uint8Array.of(ORDERS.indexOf(order));
+  return Uint8Array.of(COMMANDS.indexOf(order));
 }
 
 export function readOrder(body: Buffer): { readonly order: ReplicaCommand; readonly rest: Buffer } {
-  const order = ORDERS[body[0] ?? -1];
+  const order = COMMANDS[body[0] ?? -1];
   if (order === undefined) throw new Error('unknown columnar replica command');
   return { order, rest: body.subarray(1) };
 }

@@ -70,7 +70,7 @@ export function shardColumnOf(table: TableInfo): number | undefined {
   return isKey && column?.type.class === 'int' && column.type.name !== 'bit' ? column.offset : undefined;
 }
 
-function placesIn({ bytes, places, count }: PackedRows, isInteger: boolean, { index, of }: Shard): Int32Array {
+function rowsOfShard({ bytes, places, count }: PackedRows, isInteger: boolean, { index, of }: Shard): Int32Array {
   const found = new Int32Array(count);
   let length = 0;
   for (let i = 0; i < count; i++) {
@@ -82,7 +82,7 @@ function placesIn({ bytes, places, count }: PackedRows, isInteger: boolean, { in
 
 /** Returns the rows that belong to the shard. `isInteger` says whether their handles are integers. */
 export function rowsIn(shard: Shard, rows: PackedRows, isInteger: boolean): PackedRows {
-  return rowsAt(rows, placesIn(rows, isInteger, shard));
+  return rowsAt(rows, rowsOfShard(rows, isInteger, shard));
 }
 
 function rowsAt({ bytes, places }: PackedRows, found: Int32Array): PackedRows {
@@ -92,6 +92,6 @@ function rowsAt({ bytes, places }: PackedRows, found: Int32Array): PackedRows {
 }
 
 export function changesIn(shard: Shard, batch: ChangeBatch, isInteger: boolean): ChangeBatch {
-  const found = placesIn(batch.rows, isInteger, shard);
+  const found = rowsOfShard(batch.rows, isInteger, shard);
   return { rows: rowsAt(batch.rows, found), commitTs: (at) => batch.commitTs(found[at]!) };
 }

@@ -45,7 +45,7 @@ export class HelperHost implements QueryHost {
   readonly #stopping = new Map<number, number>();
   readonly #onEnd: HostEnding;
   #last = 0;
-  #look: TimerHandle | undefined;
+  #pollTimer: TimerHandle | undefined;
   /** The process has loaded its code. Before that, it can neither cancel a query nor respond to a liveness probe. */
   isReady = false;
   #probedMs = 0;
@@ -62,7 +62,7 @@ export class HelperHost implements QueryHost {
    */
   stoppingMs = STOPPING_MS;
   /** Receives the responses to `copy` frames. */
-  onCopied: ((copy: number, body: Buffer) => void) | undefined;
+  onReplicaAck: ((copy: number, body: Buffer) => void) | undefined;
 
   /** Starts the helper. */
   constructor(env: Env, start: HelperStart, readProxy: ReadProxy, onEnd: HostEnding) {
@@ -111,7 +111,7 @@ export class HelperHost implements QueryHost {
     this.#queries.set(number, query);
     this.#numbers.set(query, number);
     this.#link.send('run', number, ...query.body);
-    this.#look ??= this.#env.timers.after(POLL_MS, () => this.#lookAround());
+    this.#pollTimer ??= this.#env.timers.after(POLL_MS, () => this.#poll());
   }
 
   passed(query: HostedQuery, bytes: number): void {
@@ -172,7 +172,7 @@ export class HelperHost implements QueryHost {
       return;
     }
     if (kind === 'copied') {
-      this.onCopied?.(number, frame.body);
+      this.onReplicaAck?.(number, frame.body);
       return;
     }
     const isEnd = kind === 'done' || kind === 'failed';
@@ -188,8 +188,8 @@ export class HelperHost implements QueryHost {
   }
 
   /** Cancels queries that were killed or timed out, and kills the helper if one does not stop. */
-  #lookAround(): void {
-    this.#look = undefined;
+  #poll(): void {
+    this.#pollTimer = undefined;
     if (this.isGone) return;
     const nowMs = this.#env.clock.monotonicMs();
     for (const query of [...this.#queries.values()]) {
@@ -200,13 +200,13 @@ export class HelperHost implements QueryHost {
         query.end(error);
       }
     }
-    if (this.isReady) this.#lookAfterProcess(nowMs);
-    if (this.load > 0) this.#look = this.#env.timers.after(POLL_MS, () => this.#lookAround());
-    else this.#rest(nowMs);
+    if (this.isReady) this.#checkProcess(nowMs);
+    if (this.load > 0) this.#pollTimer = this.#env.timers.after(POLL_MS, () => this.#poll());
+    else this.#markIdle(nowMs);
   }
 
   /** Kills the process if it does not stop a cancelled query or does not respond to probes. */
-  #lookAfterProcess(nowMs: number): void {
+  #checkProcess(nowMs: number): void {
     for (const sinceMs of this.#stopping.values())
       if (nowMs - sinceMs > this.stoppingMs) this.kill('did not stop another query');
     if (nowMs - this.#probedMs <= PROBE_MS) return;
@@ -215,14 +215,14 @@ export class HelperHost implements QueryHost {
     this.#process.probe();
   }
 
-  #rest(nowMs: number): void {
+  #markIdle(nowMs: number): void {
     this.isTaken = false;
     this.idleSinceMs = nowMs;
   }
 
   #ended(ending: ProcessEnding): void {
     this.isGone = true;
-    this.#look?.cancel();
+    this.#pollTimer?.cancel();
     const queries = [...this.#queries.values()];
     this.#queries.clear();
     this.#numbers.clear();

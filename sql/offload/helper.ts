@@ -70,7 +70,7 @@ export interface HelperOptions {
   readonly memoryBytes: number;
   /** This helper's own spill directory. The server removes it when the helper exits. */
   readonly temporaryDirectory: string;
-  readonly copies?: HostedReplicas | undefined;
+  readonly replicas?: HostedReplicas | undefined;
 }
 
 interface Waiting {
@@ -114,9 +114,9 @@ class HelperStatement {
     const results = state.resultCharset;
     const window = new RowsWindow((kind, count, bytes) => this.#sendRows(kind, count, bytes));
     this.#window = window;
-    const { copies } = options;
+    const { replicas } = options;
     const { nodes = 0, part } = task.spread ?? {};
-    const plan = nodes > 0 && part === undefined && copies ? copies.distribute(query.plan, nodes) : query.plan;
+    const plan = nodes > 0 && part === undefined && replicas ? replicas.distribute(query.plan, nodes) : query.plan;
     const calls: NodeCalls = {
       nodes,
       task,
@@ -124,11 +124,11 @@ class HelperStatement {
       keep: (result) => keepWarnings(state, result),
     };
     const compile = (prepared: PreparedPlan): CompiledQuery =>
-      compiled({ ...query, plan: prepared }, statement, copies, nodes > 0 ? calls : undefined);
+      compiled({ ...query, plan: prepared }, statement, replicas, nodes > 0 ? calls : undefined);
     try {
       const rows =
-        part !== undefined && copies !== undefined
-          ? copies.partRows(plan, part, nodes, window, run)
+        part !== undefined && replicas !== undefined
+          ? replicas.partRows(plan, part, nodes, window, run)
           : new RowsOut(window, task.rowFormat, query.columns, results);
       if (query.isAnalyzed) {
         await rows.take(treeBatch(await analyzeQuery(plan, run, compile)));
@@ -168,14 +168,14 @@ class HelperStatement {
 function compiled(
   { plan, readsTables }: PortableQuery,
   statement: HostedStatement,
-  copies: HostedReplicas | undefined,
+  replicas: HostedReplicas | undefined,
   nodes: NodeCalls | undefined,
 ): CompiledQuery {
   const { columnsAt } = statement.task;
   const compile = (): CompiledQuery => new CompiledQuery(plan, 'read', readsTables);
-  return columnsAt === undefined || copies === undefined
+  return columnsAt === undefined || replicas === undefined
     ? compile()
-    : compileWith(copies.compilerAt(columnsAt, statement, nodes), compile);
+    : compileWith(replicas.compilerAt(columnsAt, statement, nodes), compile);
 }
 
 export class Helper {
@@ -196,7 +196,7 @@ export class Helper {
   #receive(frame: Frame): void {
     const number = frame.statement;
     if (frame.kind === 'copy') {
-      const answer = defined(this.#options.copies, 'the helper holds columnar replicas').receive(number, frame.body);
+      const answer = defined(this.#options.replicas, 'the helper holds columnar replicas').receive(number, frame.body);
       if (isPromise(answer)) void answer.then((late) => this.#link.send('copied', number, late));
       else this.#link.send('copied', number, answer);
       return;
@@ -208,7 +208,7 @@ export class Helper {
     }
     const statement = new HelperStatement(number, this.#link);
     this.#statements.set(number, statement);
-    const release = this.#options.copies?.hold();
+    const release = this.#options.replicas?.hold();
     void statement.run(frame.body, this.#options, this.#memory).finally(() => {
       this.#statements.delete(number);
       release?.();

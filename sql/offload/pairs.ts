@@ -81,14 +81,14 @@ export function rowsOf(bytes: Buffer): PackedRows {
   new Uint8Array(lengths.buffer).set(bytes.subarray(4, 4 + lengths.byteLength));
   const places = new Int32Array(4 * count);
   let at = 4 + lengths.byteLength;
-  for (const [first, place] of [
+  for (const [first, field] of [
     [0, 0],
     [1, 2],
   ] as const) {
     for (let i = 0; i < count; i++) {
-      places[4 * i + place] = at;
+      places[4 * i + field] = at;
       at += lengths[2 * i + first] as number;
-      places[4 * i + place + 1] = at;
+      places[4 * i + field + 1] = at;
     }
   }
   return { bytes, places, count };

@@ -29,7 +29,7 @@ export class ReadProxy {
   readonly #clock: Clock;
   readonly #timers: Timers;
   readonly #queue: (() => void)[] = [];
-  #isAnswering = false;
+  #isServing = false;
 
   constructor({ clock, timers }: { readonly clock: Clock; readonly timers: Timers }) {
     this.#clock = clock;
@@ -39,8 +39,8 @@ export class ReadProxy {
   /** Calls `work` now or in a later event loop iteration. Helpers wait for their responses, which bounds the queue. */
   take(work: () => void): void {
     this.#queue.push(work);
-    if (this.#isAnswering) return;
-    this.#isAnswering = true;
+    if (this.#isServing) return;
+    this.#isServing = true;
     this.#answer();
   }
 
@@ -52,7 +52,7 @@ export class ReadProxy {
       this.#timers.nextTurn(() => this.#answer());
       return;
     }
-    this.#isAnswering = false;
+    this.#isServing = false;
   }
 }
 

@@ -41,7 +41,7 @@ export class RelayedQuery implements Operator, HostedQuery {
   readonly #arrived: Arrived[] = [];
   /** The size of the batch that the session is currently consuming. */
   #passing = 0;
-  #hasAnswered = false;
+  #hasReturnedRows = false;
   #hasStartedAgain = false;
   #end: { readonly error: unknown } | undefined;
   #wake: (() => void) | undefined;
@@ -100,7 +100,7 @@ export class RelayedQuery implements Operator, HostedQuery {
     switch (kind) {
       case 'packets':
       case 'values':
-        this.#hasAnswered = true;
+        this.#hasReturnedRows = true;
         this.#arrived.push({ batch: batchOf(kind, body), bytes: body.length - 4 });
         this.#wake?.();
         return;
@@ -120,7 +120,7 @@ export class RelayedQuery implements Operator, HostedQuery {
 
   /** A retry is allowed once, and only before any row has arrived. */
   get mayStartAgain(): boolean {
-    return !this.#hasAnswered && !this.#hasStartedAgain;
+    return !this.#hasReturnedRows && !this.#hasStartedAgain;
   }
 
   /** Restarts the query from the beginning in another helper. */

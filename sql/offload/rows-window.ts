@@ -17,7 +17,7 @@ export interface RowsSink<Batch> {
 
 export class RowsWindow {
   readonly #send: SendRows;
-  #underWay = 0;
+  #inFlightBytes = 0;
   #taken: (() => void) | undefined;
 
   constructor(send: SendRows) {
@@ -25,18 +25,18 @@ export class RowsWindow {
   }
 
   send(kind: 'packets' | 'values', rows: number, bytes: Uint8Array): void {
-    this.#underWay += bytes.length;
+    this.#inFlightBytes += bytes.length;
     this.#send(kind, rows, bytes);
   }
 
   /** Called when the server has consumed this many bytes, or to unblock a cancelled statement. */
   passed(bytes: number): void {
-    this.#underWay -= bytes;
+    this.#inFlightBytes -= bytes;
     this.#taken?.();
   }
 
   async untilRoom(): Promise<void> {
-    while (this.#underWay > ROWS_WINDOW_BYTES) {
+    while (this.#inFlightBytes > ROWS_WINDOW_BYTES) {
       await new Promise<void>((resolve) => {
         this.#taken = resolve;
       });

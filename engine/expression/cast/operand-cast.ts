@@ -174,7 +174,7 @@ const AFTER_ZERO_DATE = new DateTime(0, 1);
  * Maps a number that is not a valid date to a value with the same position in the order. The last date is 99991231, or
  * 99991231235959 with a time.
  */
-function placeAmongDates(number: number, isDate: boolean): DateTime {
+function positionAmongDates(number: number, isDate: boolean): DateTime {
   if (number < 0) return BEFORE_ALL_DATES;
   const days = Math.min(isDate ? number : number / 1_000_000, 99_991_231);
   if (days < 10_101) return AFTER_ZERO_DATE;
@@ -203,14 +203,15 @@ function dateNumberFunction(name: string, isDate: boolean): FunctionDefinition {
       const number = toReal(context, value) as number;
       if (number === 0) return DateTime.zero;
       const whole = Math.trunc(number);
-      const date = dateTimeFromNumber(whole, lenientDatesIn(context.sqlMode))?.value ?? placeAmongDates(number, isDate);
+      const date =
+        dateTimeFromNumber(whole, lenientDatesIn(context.sqlMode))?.value ?? positionAmongDates(number, isDate);
       return number === whole ? date : date.withMicros(date.micros + fractionMicros(context, number, whole));
     };
   });
 }
 
 /** Maps an invalid hhmmss number to its position in the order: 99 has too many seconds, and sorts just after 59. */
-function placeAmongTimes(number: number): number {
+function positionAmongTimes(number: number): number {
   const digits = Math.abs(number);
   const [hours, minutes] = [Math.floor(digits / 10_000), Math.floor(digits / 100) % 100];
   const seconds = minutes > 59 ? 59 : Math.min(digits % 100, 59);
@@ -267,7 +268,7 @@ export const operandCastFunctions: readonly FunctionDefinition[] = [
       const number = toReal(context, value) as number;
       const whole = Math.trunc(number);
       const time = timeFromNumber(whole);
-      if (time === undefined || time.outOfRange) return placeAmongTimes(number);
+      if (time === undefined || time.outOfRange) return positionAmongTimes(number);
       return time.value + fractionMicros(context, number, whole);
     };
   }),

@@ -34,7 +34,7 @@ export type ColumnPredicate = { readonly column: ColumnInfo } & (
 
 type Call = Extract<Expression, { kind: 'call' }>;
 
-const TURNED: Readonly<Record<string, string>> = { '=': '=', '<>': '<>', '<': '>', '<=': '>=', '>': '<', '>=': '<=' };
+const MIRRORED: Readonly<Record<string, string>> = { '=': '=', '<>': '<>', '<': '>', '<=': '>=', '>': '<', '>=': '<=' };
 const NO_LOW: Bound = { number: Number.NEGATIVE_INFINITY, isIncluded: true };
 const NO_HIGH: Bound = { number: Number.POSITIVE_INFINITY, isIncluded: true };
 const NO_ROW: readonly Datum[] = [];
@@ -98,8 +98,8 @@ function numericPredicateOf(
       : undefined;
   }
   const [value, operator, fixed] = isFixed(first)
-    ? [second, TURNED[name], first]
-    : [first, TURNED[name] && name, second];
+    ? [second, MIRRORED[name], first]
+    : [first, MIRRORED[name] && name, second];
   if (operator === undefined || value.kind !== 'column' || !isFixed(fixed)) return undefined;
   const number = numberOf(fixed);
   if (number === undefined) return undefined;

@@ -3,13 +3,13 @@
 import { type ColumnInfo, type DateTime, type Datum, type TimeZone, timestampFromUtc } from '../../../engine/index.ts';
 import { type ColumnPart, valuesIn } from '../storage/column.ts';
 import type { BlockView } from '../storage/table-view.ts';
-import { NO_PLACE, type Places } from './form.ts';
+import { NO_ID, type ValuePool } from './form.ts';
 import type { KernelWriter } from './kernel.ts';
 import type { ColumnShape } from './number-rows.ts';
 
-/** Each block has a range of 2^16 places, so a place shifted by this is the number of its block. */
-export const PLACE_BITS = 16;
-export const BLOCK_PLACES = 1 << PLACE_BITS;
+/** Each block has a range of 2^16 ids, so an id shifted by this is the number of its block. */
+export const ID_BITS = 16;
+export const BLOCK_IDS = 1 << ID_BITS;
 
 /** The arrays of one column in one block. */
 export interface BlockColumn {
@@ -28,7 +28,7 @@ export interface ArrayNames {
 export interface ColumnReader {
   readonly shape: ColumnShape;
   inBlock(block: BlockView): BlockColumn;
-  /** Returns code for the value in row `i`. The variable `base` is the block's number times BLOCK_PLACES. */
+  /** Returns code for the value in row `i`. The variable `base` is the block's number times BLOCK_IDS. */
   load(writer: KernelWriter, loading: string, arrays: ArrayNames): string;
 }
 
@@ -55,29 +55,28 @@ export class RecentBlocks<T> {
   }
 }
 
-/** Returns a reader whose places are row positions. A value is decoded only when it is asked for. */
+/** Returns a reader whose ids are row positions. A value is decoded only when it is asked for. */
 export function valuesReader(column: ColumnInfo, blocks: readonly BlockView[], zone: TimeZone): ColumnReader {
   const missing = column.originDefault ?? null;
   const isLocal = column.type.name === 'timestamp';
   const parts = new RecentBlocks((block) => blocks[block]!.part(column.id));
-  const values: Places = {
+  const values: ValuePool = {
     size: Number.POSITIVE_INFINITY,
     hasManyBlocks: blocks.length > RECENT_BLOCKS,
-    at: (place) => {
-      const part = parts.get(place >>> PLACE_BITS);
-      const row = place % BLOCK_PLACES;
+    at: (id) => {
+      const part = parts.get(id >>> ID_BITS);
+      const row = id % BLOCK_IDS;
       const value = part === undefined ? missing : valuesIn(part, undefined, row, row + 1)[0]!;
       return isLocal && value !== null ? timestampFromUtc(value as DateTime, zone) : value;
     },
   };
   return {
-    shape: { form: { kind: 'place', values }, nullable: true, least: NO_PLACE, greatest: blocks.length * BLOCK_PLACES },
+    shape: { form: { kind: 'id', values }, nullable: true, least: NO_ID, greatest: blocks.length * BLOCK_IDS },
     inBlock: (block) => {
       const nulls = nullsIn(block.part(column.id), block.length, missing);
       return { loading: nulls === undefined ? 'rows' : 'rows or null', nulls };
     },
-    load: (_, loading, { nulls }) =>
-      loading === 'rows' ? 'base + i' : `(${nulls()}[i] === 1 ? ${NO_PLACE} : base + i)`,
+    load: (_, loading, { nulls }) => (loading === 'rows' ? 'base + i' : `(${nulls()}[i] === 1 ? ${NO_ID} : base + i)`),
   };
 }
 

@@ -1,7 +1,7 @@
 /**
  * Numeric encodings of SQL values. The JavaScript loops that columnar queries are compiled to represent every value as
- * a number. A `Form` says what the number means: the value itself, a decimal's coefficient, a date, or an index
- * ("place") into a list of values. NULL is NaN, or NO_PLACE for an index.
+ * a number. A `Form` says what the number means: the value itself, a decimal's coefficient, a date, or the id of
+ * a value in a pool, as in dictionary encoding. NULL is NaN, or NO_ID for an id.
  */
 
 import {
@@ -21,22 +21,22 @@ import {
   unitsPerDay,
 } from '../storage/number-form.ts';
 
-/** A list of values that loops refer to by position. */
-export interface Places {
-  at(place: number): Datum;
+/** A list of values that loops refer to by id, which is their position. */
+export interface ValuePool {
+  at(id: number): Datum;
   /** The exclusive upper bound of positions, or Infinity if there are too many for a lookup table. */
   readonly size: number;
-  /** Set if the values are read from so many blocks of a replica that they should be read in the order of their places. */
+  /** Set if the values are read from so many blocks of a replica that they should be read in the order of their ids. */
   readonly hasManyBlocks?: boolean;
 }
 
-export type Form = NumberForm | { readonly kind: 'place'; readonly values: Places };
+export type Form = NumberForm | { readonly kind: 'id'; readonly values: ValuePool };
 
-export const NO_PLACE = -1;
+export const NO_ID = -1;
 
 /** Thrown when a generated loop cannot represent a value or result. The query then falls back to ordinary operators. */
-export class Unfit extends Error {
-  override readonly name = 'Unfit';
+export class Unsupported extends Error {
+  override readonly name = 'Unsupported';
 }
 
 /** With more fraction digits than this, the coefficient of an ordinary quotient is not a safe integer. */
@@ -47,39 +47,39 @@ export function formOf(type: FieldType, list: () => ValueList): Form {
   if (type.computedScale !== undefined) {
     return type.computedScale <= MAX_COMPUTED_SCALE
       ? { kind: 'decimal', scale: type.computedScale }
-      : { kind: 'place', values: list() };
+      : { kind: 'id', values: list() };
   }
-  return numberFormOf(type) ?? { kind: 'place', values: list() };
+  return numberFormOf(type) ?? { kind: 'id', values: list() };
 }
 
 /** Returns a function that decodes a number to its SQL value, including NULL. */
 export function boxOf(form: Form): (number: number) => Datum {
-  if (form.kind === 'place') {
+  if (form.kind === 'id') {
     const { values } = form;
-    return (place) => (place < 0 ? null : values.at(place));
+    return (id) => (id < 0 ? null : values.at(id));
   }
   const toValue = fromNumber(form);
   return (number) => (Number.isNaN(number) ? null : toValue(number));
 }
 
-/** Returns a function that encodes a SQL value as a number. That function throws Unfit if there is no encoding. */
+/** Returns a function that encodes a SQL value as a number. That function throws Unsupported if there is no encoding. */
 export function unboxTo(form: Form): (value: Datum) => number {
-  if (form.kind === 'place') {
+  if (form.kind === 'id') {
     const { values } = form;
-    if (!(values instanceof ValueList)) throw new Unfit('cannot add a value to a read-only list');
-    return (value) => (value === null ? NO_PLACE : values.add(value));
+    if (!(values instanceof ValueList)) throw new Unsupported('cannot add a value to a read-only list');
+    return (value) => (value === null ? NO_ID : values.add(value));
   }
   return (value) => {
     if (value === null) return Number.NaN;
     const number = toNumber(form, form.kind === 'decimal' ? atScale(value as Decimal, form.scale) : value);
-    if (number === undefined) throw new Unfit('the value has no exact numeric encoding');
+    if (number === undefined) throw new Unsupported('the value has no exact numeric encoding');
     return number;
   };
 }
 
 /** Returns whether `unboxTo` accepts the value. */
 export function hasEncoding(form: Form, value: Datum): boolean {
-  if (value === null || form.kind === 'place') return true;
+  if (value === null || form.kind === 'id') return true;
   return toNumber(form, form.kind === 'decimal' ? atScale(value as Decimal, form.scale) : value) !== undefined;
 }
 
@@ -91,7 +91,7 @@ function atScale(value: Decimal, scale: number): Decimal {
 const MAX_VALUES = 4_000_000;
 
 /** A growing list of values. Equal strings share a position, unless the list is transient (`isPassing`). */
-export class ValueList implements Places {
+export class ValueList implements ValuePool {
   readonly size = Number.POSITIVE_INFINITY;
   /** The list is transient: its positions are reused once the current rows have been output. */
   readonly isPassing: boolean;
@@ -104,20 +104,20 @@ export class ValueList implements Places {
     this.isPassing = isPassing;
   }
 
-  at(place: number): Datum {
-    return this.#values[place]!;
+  at(id: number): Datum {
+    return this.#values[id]!;
   }
 
   add(value: Datum): number {
     const isShared = typeof value === 'string' && !this.isPassing;
     const known = isShared ? this.#texts.get(value) : undefined;
     if (known !== undefined) return known;
-    const place = this.#values.length;
-    if (place >= MAX_VALUES) throw new Unfit('too many values');
+    const id = this.#values.length;
+    if (id >= MAX_VALUES) throw new Unsupported('too many values');
     this.#memory?.consume(datumBytes(value));
     this.#values.push(value);
-    if (isShared) this.#texts.set(value, place);
-    return place;
+    if (isShared) this.#texts.set(value, id);
+    return id;
   }
 
   /** Discards the values of rows that have been output. */

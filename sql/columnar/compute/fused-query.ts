@@ -15,7 +15,7 @@ import { compileWatched, currentWatch } from '../../execution/executor/compile-p
 import type { OperatorFactory } from '../../execution/executor/execution-context.ts';
 import type { PhysicalPlan } from '../../planning/plan/physical-plan.ts';
 import { localScansOf, typesOf } from '../plan-properties.ts';
-import { Unfit } from './form.ts';
+import { Unsupported } from './form.ts';
 import { KernelState } from './kernel.ts';
 import { Attempt, type FusedStatement } from './pipeline/attempt.ts';
 import { builderFor } from './pipeline/builder.ts';
@@ -59,7 +59,7 @@ class FusedQuery implements Operator {
   readonly #statement: FusedStatement;
   readonly #whole: () => OperatorFactory;
   #running: { readonly attempt: Attempt; readonly batches: AsyncGenerator<Batch, void> } | undefined;
-  #hasAnswered = false;
+  #hasReturnedRows = false;
   /** The ordinary operator that takes over after a fallback. */
   #instead: Operator | undefined;
 
@@ -72,7 +72,7 @@ class FusedQuery implements Operator {
 
   async open(): Promise<void> {
     await this.close();
-    this.#hasAnswered = false;
+    this.#hasReturnedRows = false;
     if (fallbackOf(this.#statement, this.#plan) === 'rows') await this.#fallBack();
   }
 
@@ -86,14 +86,14 @@ class FusedQuery implements Operator {
     try {
       const { value } = await batches.next();
       attempt.commit();
-      this.#hasAnswered = true;
+      this.#hasReturnedRows = true;
       return value ?? null;
     } catch (error) {
       await attempt.fail(error);
-      if (!(error instanceof Unfit || (isOutOfMemory(error) && !this.#hasAnswered))) throw error;
+      if (!(error instanceof Unsupported || (isOutOfMemory(error) && !this.#hasReturnedRows))) throw error;
       noteFallback(this.#statement, this.#plan, error);
       forgetStatistics(this.#statement, this.#plan);
-      if (!this.#hasAnswered) {
+      if (!this.#hasReturnedRows) {
         await this.open();
         return this.next();
       }
@@ -134,7 +134,7 @@ class FusedQuery implements Operator {
       yield* spilledGroups(builder, plan);
       return;
     }
-    const stream = await builder.stream(plan, { isAnswer: true });
+    const stream = await builder.stream(plan, { isOutput: true });
     const state = new KernelState(attempt.memory);
     const output = new RowsSink(numberRows, new HeldMemory(UNTRACKED, MAX_OUTPUT_BYTES));
     let held: SpillableRowBuffer | undefined;
@@ -142,7 +142,7 @@ class FusedQuery implements Operator {
       for await (const _ of drive(stream, output.sink, builder.pacing, state)) {
         const { rows } = output;
         if (rows === undefined || rows.count === 0) continue;
-        if (state.mayBeUnfit) held ??= new SpillableRowBuffer(this.output, context.evaluation);
+        if (state.mayFallBack) held ??= new SpillableRowBuffer(this.output, context.evaluation);
         for (const batch of decodeRows(rows, this.output, batchRows)) {
           if (held === undefined) yield batch;
           else await held.append(batch);

@@ -11,7 +11,7 @@ import type {
   MemoryTracker,
 } from '../../../engine/index.ts';
 import type { PhysicalAggregate } from '../../planning/plan/physical-plan.ts';
-import { formOf, NO_PLACE, ValueList } from './form.ts';
+import { formOf, NO_ID, ValueList } from './form.ts';
 import { Accumulators, ByExpressions, type GroupedRow, type GroupResult, unlessNull } from './groups/accumulators.ts';
 import { bitsOf, extremeOf, percentileOf } from './groups/extremes.ts';
 import { KeyIndex } from './groups/key-index.ts';
@@ -189,7 +189,7 @@ function presentValue(operand: Term | Wide): Term | Wide {
 /** Returns the value of an aggregate over no rows, as a column with one row. */
 function emptyResult(name: string, type: FieldType): ComputedColumn {
   if (name === 'bit_and') {
-    const form = { kind: 'place', values: { size: 1, at: () => 2n ** 64n - 1n } } as const;
+    const form = { kind: 'id', values: { size: 1, at: () => 2n ** 64n - 1n } } as const;
     return { shape: { form, nullable: false, least: 0, greatest: 0 }, values: Int32Array.of(0) };
   }
   if (name.startsWith('count') || name.startsWith('bit_')) {
@@ -197,5 +197,5 @@ function emptyResult(name: string, type: FieldType): ComputedColumn {
   }
   const form = formOf(type, () => new ValueList());
   const { code: _, ...shape } = { ...NULL_TERM, form };
-  return { shape, values: form.kind === 'place' ? Int32Array.of(NO_PLACE) : Float64Array.of(Number.NaN) };
+  return { shape, values: form.kind === 'id' ? Int32Array.of(NO_ID) : Float64Array.of(Number.NaN) };
 }

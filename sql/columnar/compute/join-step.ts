@@ -13,7 +13,7 @@ import {
 import { sameExpression } from '../../planning/plan/expressions.ts';
 import type { PhysicalHashJoin } from '../../planning/plan/physical-plan.ts';
 import { typesOf } from '../plan-properties.ts';
-import { formOf, NO_PLACE, Unfit, ValueList } from './form.ts';
+import { formOf, NO_ID, Unsupported, ValueList } from './form.ts';
 import { JoinKey } from './groups/join-keys.ts';
 import { type JoinIndex, JoinTable } from './join-table.ts';
 import type { KernelWriter } from './kernel.ts';
@@ -24,7 +24,7 @@ import type { SpillTarget } from './spill/spilled-rows.ts';
 import { newScope, type Sink, type Step } from './stream.ts';
 import { type Columns, isNull, NULL_TERM, type Term, TermWriter } from './term.ts';
 import { lazyColumn } from './terms/term-code.ts';
-import { atTheirPlaces, keptColumns } from './wanted-columns.ts';
+import { atTheirPositions, keptColumns } from './wanted-columns.ts';
 
 /**
  * Removes duplicate join keys, such as a condition repeated in each branch of an OR. A single key may then allow direct
@@ -34,11 +34,11 @@ export function withoutDuplicateKeys(plan: PhysicalHashJoin): PhysicalHashJoin {
   const { leftKeys, rightKeys, nullSafe } = plan;
   const isTwin = (one: number, other: number): boolean =>
     sameExpression(leftKeys[one]!, leftKeys[other]!) && sameExpression(rightKeys[one]!, rightKeys[other]!);
-  const places = leftKeys.map((_, k) => k);
-  const wanted = places.filter((k) => !places.slice(0, k).some((earlier) => isTwin(earlier, k)));
+  const positions = leftKeys.map((_, k) => k);
+  const wanted = positions.filter((k) => !positions.slice(0, k).some((earlier) => isTwin(earlier, k)));
   const pick = <T>(list: readonly T[]): readonly T[] => wanted.map((k) => list[k]!);
   // NULLs match only if every one of the duplicates lets them.
-  const matchesNull = wanted.map((k) => places.every((other) => nullSafe[other] === true || !isTwin(other, k)));
+  const matchesNull = wanted.map((k) => positions.every((other) => nullSafe[other] === true || !isTwin(other, k)));
   return { ...plan, leftKeys: pick(leftKeys), rightKeys: pick(rightKeys), nullSafe: matchesNull };
 }
 
@@ -129,7 +129,7 @@ export class JoinBuild extends HashedSide {
   /** Returns the right side's columns, with the terms that `termOf` makes for their shapes. */
   rightColumns(termOf: (shape: ColumnShape) => Term): Columns {
     const shapes = this.table?.shapes.slice(this.plan.rightKeys.length) ?? [];
-    return atTheirPlaces(
+    return atTheirPositions(
       shapes.map((shape) => () => termOf(shape)),
       this.wanted,
       this.rightWidth,
@@ -164,7 +164,7 @@ export class JoinBuild extends HashedSide {
     const row = writer.name();
     const keptAt = (mayMiss: boolean): Columns =>
       table.shapes.slice(keys.length).map((shape, c) => {
-        const missing = shape.form.kind === 'place' ? NO_PLACE : 'NaN';
+        const missing = shape.form.kind === 'id' ? NO_ID : 'NaN';
         return lazyColumn(writer, { ...shape, nullable: shape.nullable || mayMiss }, () => {
           const load = `${column(keys.length + c)}[${row}]`;
           return mayMiss ? `(${row} < 0 ? ${missing} : ${load})` : load;
@@ -172,7 +172,7 @@ export class JoinBuild extends HashedSide {
       });
     // Load the columns first: variables declared inside the inner loop are out of scope after it.
     for (const column of conditions.flatMap((condition) => compileExpression(condition).columns)) columns[column]?.();
-    const right = atTheirPlaces(keptAt(type === 'left'), this.wanted, this.plan.right.columns.length);
+    const right = atTheirPositions(keptAt(type === 'left'), this.wanted, this.plan.right.columns.length);
     const pairs = [...columns, ...right];
     const pairTerms = new TermWriter(writer, pairs, this.evaluation, this.scopes.pairs);
     const skipOthers = (): void => {
@@ -202,7 +202,7 @@ export class JoinBuild extends HashedSide {
       return;
     }
     if (type === 'null-aware-anti' && (conditions.length > 0 || keys.length > 1))
-      throw new Unfit('NOT IN with a correlation');
+      throw new Unsupported('NOT IN with a correlation');
     writer.line(`let ${isMatched} = false;`);
     writer.line(`for (let ${row} = ${found}; ${row} >= 0; ${row} = ${after(row)}) {`);
     skipOthers();
@@ -239,7 +239,7 @@ export function firstRow(writer: KernelWriter, hash: KeyHash, keys: readonly Ter
 function emptyStep(type: PhysicalHashJoin['type'], mayPass: boolean, right: readonly FieldType[]): Step {
   const missing = right.map((own) => {
     const form = formOf(own, () => new ValueList());
-    const term: Term = { ...NULL_TERM, form, code: form.kind === 'place' ? `(${NO_PLACE})` : 'NaN' };
+    const term: Term = { ...NULL_TERM, form, code: form.kind === 'id' ? `(${NO_ID})` : 'NaN' };
     return () => term;
   });
   return (writer, columns, next) => {
@@ -251,7 +251,7 @@ function emptyStep(type: PhysicalHashJoin['type'], mayPass: boolean, right: read
 /** For `<=>`, returns a key in which NULL is a number that equals itself. */
 function nullAsValue(writer: KernelWriter, term: Term): Term {
   if (!term.nullable) return term;
-  if (term.form.kind === 'place') return present(term);
+  if (term.form.kind === 'id') return present(term);
   const code = writer.bind(`(${isNull(term)} ? Infinity : ${term.code})`);
   return { ...term, code, nullable: false, greatest: Number.POSITIVE_INFINITY };
 }

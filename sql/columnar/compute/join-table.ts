@@ -2,7 +2,7 @@
 
 import { defined } from '../../../base/index.ts';
 import type { MemoryTracker } from '../../../engine/index.ts';
-import { Unfit } from './form.ts';
+import { Unsupported } from './form.ts';
 import { KeyHash, widthOf } from './key-hash.ts';
 import { boundsIn, type ColumnShape, type NumberColumn, NumberRows } from './number-rows.ts';
 import type { ComputedRows } from './source.ts';
@@ -18,7 +18,7 @@ const LONGEST_RANGE = 2 ** 31 - 1;
  */
 const MAX_COLLISION_SHARE = 0.5;
 /** Small tables get extra buckets, so that most probes without a match hit an empty bucket. */
-const FEWEST_PLACES = 16_384;
+const FEWEST_BUCKETS = 16_384;
 
 /** The typical size of the index for each row. */
 const INDEX_BYTES = 12;
@@ -76,7 +76,7 @@ export class JoinTable extends NumberRows {
   /** Moves the rows to a new part. */
   spillRows(): void {
     if (this.count === 0) return;
-    if (this.parts.length === MAX_PARTS) throw new Unfit('the memory quota was exceeded many times by a join');
+    if (this.parts.length === MAX_PARTS) throw new Unsupported('the memory quota was exceeded many times by a join');
     const part = new SpilledRows(this.shapes, defined(this.#spill, 'the table may spill').spillFile);
     part.append(this);
     this.parts.push(part);
@@ -121,16 +121,16 @@ export class JoinTable extends NumberRows {
       const chains = chain(new Int32Array(range), offsetsOf(keys, this.count, first, 0), -1);
       return { ...chains, first, shift: 0, isExact: true };
     }
-    return range <= LONGEST_RANGE ? this.#byNeighbourhood(keys, first, range) : undefined;
+    return range <= LONGEST_RANGE ? this.#byHighBits(keys, first, range) : undefined;
   }
 
   /**
    * Indexes sparse but evenly spread keys by their high bits, so that neighbouring keys share a bucket. Probes in key
    * order then read memory sequentially, whereas a hash would cause random access.
    */
-  #byNeighbourhood(keys: NumberColumn, first: number, range: number): JoinIndex | undefined {
+  #byHighBits(keys: NumberColumn, first: number, range: number): JoinIndex | undefined {
     let shift = 1;
-    while (range / 2 ** shift > Math.max(FEWEST_PLACES, this.count * MAX_SPREAD)) shift++;
+    while (range / 2 ** shift > Math.max(FEWEST_BUCKETS, this.count * MAX_SPREAD)) shift++;
     const heads = new Int32Array(Math.floor(range / 2 ** shift) + 1);
     const chains = chain(heads, offsetsOf(keys, this.count, first, shift), -1);
     const { next } = chains;
@@ -143,7 +143,7 @@ export class JoinTable extends NumberRows {
   }
 
   #byHash(): JoinIndex {
-    let size = FEWEST_PLACES;
+    let size = FEWEST_BUCKETS;
     while (size < this.count * 2) size *= 2;
     return {
       ...chain(new Int32Array(size), this.hash.ofRows(this.columns, this.count, this.memory), size - 1),

@@ -12,8 +12,8 @@ export class KernelState {
   readonly slots: unknown[] = [];
   /** Transient lists, which must be cleared whenever the current rows have been output. */
   readonly passing: { clear(): void }[] = [];
-  /** A loop may throw Unfit for some rows, such as for a computed value that has no numeric encoding. */
-  mayBeUnfit = false;
+  /** A loop may throw Unsupported for some rows, such as for a computed value that has no numeric encoding. */
+  mayFallBack = false;
   readonly #known = new Map<unknown, Map<string, number>>();
 
   /** Is charged for lists of computed values, which later pipelines may still read. */

@@ -9,7 +9,7 @@ import { RowsSource } from './source.ts';
 import type { Sink, Stream } from './stream.ts';
 import { type Columns, isNull, TermWriter } from './term.ts';
 import { lazyColumn } from './terms/term-code.ts';
-import { atTheirPlaces, keptColumns } from './wanted-columns.ts';
+import { atTheirPositions, keptColumns } from './wanted-columns.ts';
 
 /** Swapping pays if the right side has this many times more rows. */
 const MUCH_LARGER = 4;
@@ -60,15 +60,15 @@ export class MarkedJoin extends HashedSide {
       const kept = table.shapes
         .slice(keys.length)
         .map((shape, c) => lazyColumn(writer, shape, () => `${arrays[keys.length + c]}[${row}]`));
-      const pairs: Columns = [...this.#atTheirPlaces(kept), ...columns];
+      const pairs: Columns = [...this.#atTheirPositions(kept), ...columns];
       const pairTerms = new TermWriter(writer, pairs, this.evaluation, this.scopes.pairs);
       for (const condition of conditions) writer.line(`if (!(${pairTerms.truth(condition)})) continue;`);
       writer.line(`${marks}[${row}] = 1;`);
     };
   }
 
-  #atTheirPlaces(kept: Columns): Columns {
-    return atTheirPlaces(kept, this.wanted, this.plan.left.columns.length);
+  #atTheirPositions(kept: Columns): Columns {
+    return atTheirPositions(kept, this.wanted, this.plan.left.columns.length);
   }
 
   /** The left rows that the join outputs. */
@@ -84,7 +84,7 @@ export class MarkedJoin extends HashedSide {
       steps: [
         (writer, columns, next) => {
           writer.line(`if (${writer.constant(this, 'marks', () => this.#marks)}[i] !== ${wanted}) continue;`);
-          next(this.#atTheirPlaces(columns));
+          next(this.#atTheirPositions(columns));
         },
       ],
     };

@@ -20,7 +20,7 @@ export function shapeOf({ form, nullable, least, greatest }: Term): ColumnShape 
 
 /** Returns whether every value of the column fits in an Int32Array. */
 export function isNarrow({ form, nullable, least, greatest }: ColumnShape): boolean {
-  if (form.kind === 'place') return true;
+  if (form.kind === 'id') return true;
   return form.kind !== 'real' && !nullable && least >= -MAX_INT32 && greatest <= MAX_INT32;
 }
 

@@ -101,11 +101,11 @@ export class RuntimeFilter {
 
   /**
    * Returns the positions that may match, in ascending order, or undefined if nothing was filtered. The input is
-   * `places` if the block has invisible rows, and otherwise `from` to `to` − 1. The result is valid until the next
+   * `selection` if the block has invisible rows, and otherwise `from` to `to` − 1. The result is valid until the next
    * call.
    */
-  select(block: BlockView, from: number, to: number, places: Int32Array | undefined): Int32Array | undefined {
-    let left = places;
+  select(block: BlockView, from: number, to: number, selection: Int32Array | undefined): Int32Array | undefined {
+    let left = selection;
     for (const filter of this.#selectiveFilters(block, from, to)) {
       if (left?.length === 0) break;
       const values = valuesOf(filter, block);
@@ -153,8 +153,8 @@ function choose(filter: ColumnFilter, values: Int32Array, from: number, to: numb
     : chooseFlagged(values, from, to, filter.first, filter.flags, chosen);
 }
 
-function keep(filter: ColumnFilter, values: Int32Array, places: Int32Array, chosen: Int32Array): number {
+function keep(filter: ColumnFilter, values: Int32Array, selection: Int32Array, chosen: Int32Array): number {
   return filter.kind === 'between'
-    ? keepBetween(values, places, filter.least, filter.greatest, chosen)
-    : keepFlagged(values, places, filter.first, filter.flags, chosen);
+    ? keepBetween(values, selection, filter.least, filter.greatest, chosen)
+    : keepFlagged(values, selection, filter.first, filter.flags, chosen);
 }

@@ -1,6 +1,6 @@
 /**
  * Loops that build selection vectors over a 32-bit column. They are branch-free, so their speed does not depend on the
- * distribution of matching rows. Each writes the matching positions to `chosen`, which may be the input `places`, and
+ * distribution of matching rows. Each writes the matching positions to `chosen`, which may be the input `selection`, and
  * returns their count.
  */
 
@@ -34,17 +34,17 @@ export function chooseBetween(
   return count;
 }
 
-/** Selects from the positions in `places`. */
+/** Selects from the positions in `selection`. */
 export function keepBetween(
   values: Int32Array,
-  places: Int32Array,
+  selection: Int32Array,
   least: number,
   greatest: number,
   chosen: Int32Array,
 ): number {
   let count = 0;
-  for (let i = 0; i < places.length; i++) {
-    const at = places[i]!;
+  for (let i = 0; i < selection.length; i++) {
+    const at = selection[i]!;
     const value = values[at]!;
     chosen[count] = at;
     count = (count + (+(value >= least) & +(value <= greatest))) | 0;
@@ -79,14 +79,14 @@ export function chooseFlagged(
 
 export function keepFlagged(
   values: Int32Array,
-  places: Int32Array,
+  selection: Int32Array,
   first: number,
   flags: Uint8Array,
   chosen: Int32Array,
 ): number {
   let count = 0;
-  for (let i = 0; i < places.length; i++) {
-    const at = places[i]!;
+  for (let i = 0; i < selection.length; i++) {
+    const at = selection[i]!;
     chosen[count] = at;
     count = (count + flags[(values[at]! - first) | 0]!) | 0;
   }

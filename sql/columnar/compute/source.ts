@@ -9,15 +9,15 @@ import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import { fromNumber, type NumberForm, numberFormOf, toNumber } from '../storage/number-form.ts';
 import type { NumbersSummary } from '../storage/part-summary.ts';
 import type { BlockView, TableView } from '../storage/table-view.ts';
-import { BLOCK_PLACES, type ColumnReader, valuesReader } from './column-reader.ts';
-import { type Form, formOf, Unfit, unboxTo } from './form.ts';
+import { BLOCK_IDS, type ColumnReader, valuesReader } from './column-reader.ts';
+import { type Form, formOf, Unsupported, unboxTo } from './form.ts';
 import type { KernelColumns, KernelWriter } from './kernel.ts';
 import type { ColumnShape, NumberColumn } from './number-rows.ts';
 import type { RuntimeFilter } from './runtime-filter.ts';
 import type { Columns } from './term.ts';
 import { lazyColumn } from './terms/term-code.ts';
 import { textReader } from './text/text-column.ts';
-import { wideReader } from './wide/wide-places.ts';
+import { wideReader } from './wide/wide-pool.ts';
 import type { ZoneMapFilter } from './zone-map-filter.ts';
 
 /** The rows that one call of a loop processes. */
@@ -146,7 +146,7 @@ export class ColumnSource implements Source {
   #arraysOf(block: BlockView, number: number): BlockArrays {
     const found = this.#columns.map((column) => column.inBlock(block));
     const columns = found.flatMap(({ values, nulls }) => [values, nulls]);
-    return { columns, base: number * BLOCK_PLACES, layout: found.map(({ loading }) => loading).join(',') };
+    return { columns, base: number * BLOCK_IDS, layout: found.map(({ loading }) => loading).join(',') };
   }
 
   columns(writer: KernelWriter, layout: string): Columns {
@@ -197,7 +197,7 @@ function numbersColumn(
   zone: TimeZone,
 ): ColumnReader {
   const form = formOf(column.type, () => {
-    throw new Unfit('the column has no numeric encoding');
+    throw new Unsupported('the column has no numeric encoding');
   });
   const isLocal = column.type.name === 'timestamp';
   const local = (value: Datum): Datum =>
@@ -227,7 +227,7 @@ function numbersColumn(
 
 /** Caches the last conversion, because consecutive rows often have the same value. */
 function zoneShift(form: Form, zone: TimeZone): (number: number) => number {
-  if (form.kind !== 'datetime') throw new Unfit('the TIMESTAMP column has no numeric encoding');
+  if (form.kind !== 'datetime') throw new Unsupported('the TIMESTAMP column has no numeric encoding');
   const toValue = fromNumber(form);
   const numberOf = unboxTo(form);
   let [last, shifted] = [Number.NaN, Number.NaN];
@@ -242,7 +242,7 @@ function zoneShift(form: Form, zone: TimeZone): (number: number) => number {
 
 /** Returns the column of hidden row ids. */
 function handleColumn({ blocks }: TableView): ColumnReader {
-  if (blocks.some((block) => block.hasWideHandles?.())) throw new Unfit('the row id is not a safe integer');
+  if (blocks.some((block) => block.hasWideHandles?.())) throw new Unsupported('the row id is not a safe integer');
   const bounds = { least: -Number.MAX_SAFE_INTEGER, greatest: Number.MAX_SAFE_INTEGER };
   return {
     shape: { form: { kind: 'int' }, nullable: false, ...bounds },
@@ -253,6 +253,6 @@ function handleColumn({ blocks }: TableView): ColumnReader {
 
 function handlesIn(block: BlockView): Float64Array {
   const handles = new Float64Array(block.length);
-  for (let place = 0; place < handles.length; place++) handles[place] = block.handles(place) as number;
+  for (let row = 0; row < handles.length; row++) handles[row] = block.handles(row) as number;
   return handles;
 }

@@ -51,7 +51,7 @@ export function withStep(stream: Stream, step: Step): Stream {
 
 let scopes = 0;
 
-/** Returns a new scope, which separates the slots of one expression that is used in several places of a loop. */
+/** Returns a new scope, which separates the slots of one expression that is used in several parts of a loop. */
 export function newScope(): string {
   return `in ${++scopes}`;
 }
@@ -73,8 +73,8 @@ export function isLazy(expression: Expression): boolean {
   return compileExpression(expression).quiet;
 }
 
-/** `isAnswer` means that the values are final output, which no later step computes with. */
-export function projectStep(expressions: readonly Expression[], evaluation: EvaluationContext, isAnswer = false): Step {
+/** `isOutput` means that the values are final output, which no later step computes with. */
+export function projectStep(expressions: readonly Expression[], evaluation: EvaluationContext, isOutput = false): Step {
   const scope = newScope();
   return (writer, columns, next) => {
     const terms = new TermWriter(writer, columns, evaluation, scope);
@@ -83,7 +83,7 @@ export function projectStep(expressions: readonly Expression[], evaluation: Eval
         if (expression.kind === 'column') return columns[expression.index]!;
         let term: Term | undefined;
         const load = (): Term => {
-          term ??= isAnswer ? terms.answer(expression) : terms.value(expression);
+          term ??= isOutput ? terms.output(expression) : terms.value(expression);
           return term;
         };
         if (!isLazy(expression)) load();

@@ -12,7 +12,7 @@ import {
 } from '../../../engine/index.ts';
 import { numberFormOf, toInteger, toNumber } from '../storage/number-form.ts';
 import { isFixed, isQuiet } from './fixed.ts';
-import { type Form, formOf, NO_PLACE, type Places, ValueList } from './form.ts';
+import { type Form, formOf, NO_ID, ValueList, type ValuePool } from './form.ts';
 import type { KernelWriter } from './kernel.ts';
 import { boxedTerm, boxedWide, isMemoized, tableOf } from './terms/boxed.ts';
 import { CHOICES, choice } from './terms/choices.ts';
@@ -40,7 +40,7 @@ import {
   wideOfTerm,
 } from './wide/limb-code.ts';
 import { wideCall } from './wide/wide-calls.ts';
-import { WideList } from './wide/wide-places.ts';
+import { WideList } from './wide/wide-pool.ts';
 
 export { type Columns, domainOf, isNull, NULL_TERM, type Term } from './terms/term-code.ts';
 
@@ -96,7 +96,7 @@ export class TermWriter {
     const form = context.formOf(expression);
     const wide =
       context.tryWide(expression) ??
-      (form.kind !== 'place' && this.#mayBeLarge(expression) ? boxedWide(context, expression) : undefined);
+      (form.kind !== 'id' && this.#mayBeLarge(expression) ? boxedWide(context, expression) : undefined);
     return wide === undefined ? this.#bound(boxedTerm(context, expression, form)) : evaluated(context.writer, wide);
   }
 
@@ -104,7 +104,7 @@ export class TermWriter {
   wide(expression: Expression): Wide {
     const context = this.#context;
     const isSmall = (): boolean =>
-      context.formOf(expression).kind !== 'place' && expression.kind === 'call' && !this.#mayBeLarge(expression);
+      context.formOf(expression).kind !== 'id' && expression.kind === 'call' && !this.#mayBeLarge(expression);
     const wide =
       context.tryWide(expression) ?? (isSmall() ? wideOfTerm(context.writer, this.term(expression)) : undefined);
     return evaluated(context.writer, wide ?? boxedWide(context, expression));
@@ -113,16 +113,16 @@ export class TermWriter {
   /** Like `term`, for a result that may also be displayed and must keep its exact digits. */
   value(expression: Expression): Term {
     if (hasAllDigits(expression)) return this.term(expression);
-    return this.#bound(boxedTerm(this.#context, expression, { kind: 'place', values: this.#context.list(expression) }));
+    return this.#bound(boxedTerm(this.#context, expression, { kind: 'id', values: this.#context.list(expression) }));
   }
 
   /** Like `term`, for final output, which may be any value of the type. */
-  answer(expression: Expression): Term {
+  output(expression: Expression): Term {
     const context = this.#context;
     const term = hasAllDigits(expression) ? context.tryTerm(expression) : undefined;
     if (term !== undefined) return this.#bound(term);
     const values = context.list(expression, tableOf(context, expression) === undefined);
-    return this.#bound(boxedTerm(context, expression, { kind: 'place', values }));
+    return this.#bound(boxedTerm(context, expression, { kind: 'id', values }));
   }
 
   #bound(term: Term): Term {
@@ -140,7 +140,7 @@ export class TermWriter {
     if (typeClass === 'int' ? unsigned : scale > SAFE_DIGITS / 2) return true;
     return compiledOf(expression).columns.some((index) => {
       const { form } = this.#context.columns[index]!();
-      return form.kind === 'place' || form.kind === 'real';
+      return form.kind === 'id' || form.kind === 'real';
     });
   }
 }
@@ -257,12 +257,12 @@ class Compiler implements TermContext {
     const value = this.fixedValue(expression);
     const form = this.#formOfValue(expression, value);
     if (form === undefined) {
-      const values = this.shared(expression, 'constant', (): Places => {
+      const values = this.shared(expression, 'constant', (): ValuePool => {
         const isText = typeof value === 'string' || value instanceof Uint8Array;
         return isText || value === null ? new TextConstant(value ?? '') : { size: 1, at: () => value };
       });
-      const code = this.constant(expression, 'value', () => (value === null ? NO_PLACE : 0));
-      return { code, form: { kind: 'place', values }, nullable: value === null, least: NO_PLACE, greatest: 0 };
+      const code = this.constant(expression, 'value', () => (value === null ? NO_ID : 0));
+      return { code, form: { kind: 'id', values }, nullable: value === null, least: NO_ID, greatest: 0 };
     }
     if (value === null) return { ...NULL_TERM, form };
     const number = toNumber(form, value);

@@ -12,11 +12,11 @@ import {
   groupKeyOf,
   type MemoryTracker,
 } from '../../../engine/index.ts';
-import { BLOCK_PLACES } from './column-reader.ts';
-import { NO_PLACE, type Places, Unfit } from './form.ts';
+import { BLOCK_IDS } from './column-reader.ts';
+import { NO_ID, Unsupported, type ValuePool } from './form.ts';
 import { HashSlots, NOT_FOUND } from './groups/key-table.ts';
 import { TextHasher, type TextOrder, textOrderOf } from './text/text-order.ts';
-import { haveSameBytes, TextCursor, TextList, type TextRun } from './text/text-places.ts';
+import { haveSameBytes, TextCursor, TextList, type TextRun } from './text/text-pool.ts';
 
 /** Returns whether the type needs classes. Values of the other types are compared as numbers if they fit in one. */
 export function hasClasses({ class: typeClass }: FieldType): boolean {
@@ -25,12 +25,12 @@ export function hasClasses({ class: typeClass }: FieldType): boolean {
 
 /**
  * What a lookup returns. `class` adds a class if necessary, and `known class` returns NOT_FOUND instead. `copy` returns
- * the place of the value's own copy among the classes, which only strings have.
+ * the id of the value's own copy among the classes, which only strings have.
  */
 export type Lookup = 'class' | 'known class' | 'copy';
 
 export interface ValueClasses {
-  over(places: Places, lookup: Lookup): ClassCache;
+  over(pool: ValuePool, lookup: Lookup): ClassCache;
   /** Returns the lookup for values that are encoded as numbers. */
   ofNumbers(box: (number: number) => Datum, lookup: Lookup): (number: number) => number;
 }
@@ -42,29 +42,29 @@ export function classesOf(type: FieldType, memory: MemoryTracker): ValueClasses 
 }
 
 /** A block's dictionary has at most this many entries. */
-const CACHED_PLACES = 1 << 16;
-const MAX_CACHED_PLACES = 1 << 18;
+const CACHED_IDS = 1 << 16;
+const MAX_CACHED_IDS = 1 << 18;
 
-/** A direct-mapped cache from places to classes, so that each dictionary entry is looked up once. */
+/** A direct-mapped cache from ids to classes, so that each dictionary entry is looked up once. */
 export class ClassCache {
-  /** Pairs of a place plus 2 and its class. */
+  /** Pairs of an id plus 2 and its class. */
   readonly #pairs: Int32Array;
   readonly #mask: number;
-  readonly #find: (place: number) => number;
+  readonly #find: (id: number) => number;
 
-  constructor({ size }: Places, find: (place: number) => number) {
-    const cached = size < MAX_CACHED_PLACES ? 2 ** Math.ceil(Math.log2(size + 1)) : CACHED_PLACES;
+  constructor({ size }: ValuePool, find: (id: number) => number) {
+    const cached = size < MAX_CACHED_IDS ? 2 ** Math.ceil(Math.log2(size + 1)) : CACHED_IDS;
     this.#pairs = new Int32Array(2 * cached);
     this.#mask = cached - 1;
     this.#find = find;
   }
 
-  /** NO_PLACE maps to NO_PLACE. */
-  of(place: number): number {
-    const at = (place & this.#mask) << 1;
-    if (this.#pairs[at] !== place + 2) {
-      this.#pairs[at + 1] = place < 0 ? NO_PLACE : this.#find(place);
-      this.#pairs[at] = place + 2;
+  /** NO_ID maps to NO_ID. */
+  of(id: number): number {
+    const at = (id & this.#mask) << 1;
+    if (this.#pairs[at] !== id + 2) {
+      this.#pairs[at + 1] = id < 0 ? NO_ID : this.#find(id);
+      this.#pairs[at] = id + 2;
     }
     return this.#pairs[at + 1]!;
   }
@@ -80,7 +80,7 @@ const PREFETCHED = 64;
 /** Prefetching does not pay if a filter leaves fewer than one of this many entries. */
 const FEW_SKIPPED = 4;
 
-/** A hash table of copied strings. The class of a string is the place of the first equal one. */
+/** A hash table of copied strings. The class of a string is the id of the first equal one. */
 export class TextClasses extends TextList implements ValueClasses {
   readonly #order: TextOrder;
   readonly #index: HashSlots;
@@ -98,18 +98,18 @@ export class TextClasses extends TextList implements ValueClasses {
     return this.#variants.size === 0 ? copy : (this.#variants.get(copy) ?? copy);
   }
 
-  over(places: Places, lookup: Lookup): ClassCache {
-    const [cursor, hasher] = [new TextCursor(places), new TextHasher(this.#order)];
+  over(pool: ValuePool, lookup: Lookup): ClassCache {
+    const [cursor, hasher] = [new TextCursor(pool), new TextHasher(this.#order)];
     let [last, fetched] = [0, 0];
-    return new ClassCache(places, (place) => {
-      const run = cursor.seek(place);
+    return new ClassCache(pool, (id) => {
+      const run = cursor.seek(id);
       // A scan meets the entries of a dictionary in ascending order, apart from those that it has met before.
-      const isNext = place > last && place <= last + FEW_SKIPPED;
-      if (isNext && (place >= fetched || place < fetched - PREFETCHED) && run.stored !== undefined) {
+      const isNext = id > last && id <= last + FEW_SKIPPED;
+      if (isNext && (id >= fetched || id < fetched - PREFETCHED) && run.stored !== undefined) {
         if (this.count > CACHED_STRINGS) this.#prefetch(run, cursor.entry, hasher);
-        fetched = place + PREFETCHED;
+        fetched = id + PREFETCHED;
       }
-      last = place;
+      last = id;
       return this.#find(run, cursor.entry, hasher.hash(run, cursor.entry), lookup);
     });
   }
@@ -132,7 +132,7 @@ export class TextClasses extends TextList implements ValueClasses {
       while (slots[slot + 1] !== 0 && slots[slot] !== hash) slot = (slot + 2) & mask;
       if (slots[slot + 1] !== 0) found[hits++] = slots[slot + 1]! - 1;
     }
-    for (let i = 0; i < hits; i++) sum |= this.runOf(found[i]!).ends[found[i]! % BLOCK_PLACES]!;
+    for (let i = 0; i < hits; i++) sum |= this.runOf(found[i]!).ends[found[i]! % BLOCK_IDS]!;
     for (let i = 0; i < hits; i++) {
       const { bytes, ends, first } = this.runOf(found[i]!);
       const start = ends[found[i]! - first]!;
@@ -145,26 +145,26 @@ export class TextClasses extends TextList implements ValueClasses {
 
   /** A string is a number only in a column that has nothing but NULL. */
   ofNumbers(): (number: number) => number {
-    return () => NO_PLACE;
+    return () => NO_ID;
   }
 
   #find(run: TextRun, entry: number, hash: number, lookup: Lookup): number {
     const { slots, shift, mask } = this.#index;
-    let equal = NO_PLACE;
+    let equal = NO_ID;
     let slot = (hash >>> shift) << 1;
     for (; slots[slot + 1] !== 0; slot = (slot + 2) & mask) {
       if (slots[slot] !== hash) continue;
       const copy = slots[slot + 1]! - 1;
       const own = this.runOf(copy);
       if (haveSameBytes(run, entry, own, copy - own.first)) return lookup === 'copy' ? copy : this.classOf(copy);
-      if (equal === NO_PLACE && this.#order.areEqual(run, entry, own, copy - own.first)) equal = this.classOf(copy);
-      if (equal !== NO_PLACE && lookup !== 'copy') return equal;
+      if (equal === NO_ID && this.#order.areEqual(run, entry, own, copy - own.first)) equal = this.classOf(copy);
+      if (equal !== NO_ID && lookup !== 'copy') return equal;
     }
     if (lookup === 'known class') return NOT_FOUND;
     const copy = this.append(run, entry);
     this.#index.insert(slot, hash, copy);
-    if (equal !== NO_PLACE) {
-      if (this.#variants.size === MAX_CLASSES) throw new Unfit('too many different keys');
+    if (equal !== NO_ID) {
+      if (this.#variants.size === MAX_CLASSES) throw new Unsupported('too many different keys');
       this.memory.consume(MAP_ENTRY_BYTES);
       this.#variants.set(copy, equal);
     }
@@ -188,10 +188,10 @@ class OtherClasses implements ValueClasses {
     this.#memory = memory;
   }
 
-  over(places: Places, lookup: Lookup): ClassCache {
+  over(pool: ValuePool, lookup: Lookup): ClassCache {
     return new ClassCache(
-      places,
-      this.ofNumbers((place) => places.at(place), lookup),
+      pool,
+      this.ofNumbers((id) => pool.at(id), lookup),
     );
   }
 
@@ -201,7 +201,7 @@ class OtherClasses implements ValueClasses {
       const known = this.#classes.get(key);
       if (known !== undefined || lookup === 'known class') return known ?? NOT_FOUND;
       const added = this.#classes.size;
-      if (added >= MAX_CLASSES) throw new Unfit('too many different keys');
+      if (added >= MAX_CLASSES) throw new Unsupported('too many different keys');
       this.#memory.consume(MAP_ENTRY_BYTES + datumBytes(key));
       this.#classes.set(key, added);
       return added;

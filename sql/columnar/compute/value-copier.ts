@@ -1,43 +1,43 @@
 /** Copies values out of the blocks of a replica, into a list of the same kind. */
 
 import type { MemoryTracker } from '../../../engine/index.ts';
-import { type Places, ValueList } from './form.ts';
-import { TextList, TextPlaces } from './text/text-places.ts';
-import { WideList, WidePlaces } from './wide/wide-places.ts';
+import { ValueList, type ValuePool } from './form.ts';
+import { TextList, TextPool } from './text/text-pool.ts';
+import { WideList, WidePool } from './wide/wide-pool.ts';
 
 /** The estimated size of a value that is neither a string nor a number. */
 const VALUE_BYTES = 128;
 
-/** `sample` is any place that has a value. */
+/** `sample` is any id that has a value. */
 export function copierOf(
-  values: Places,
+  values: ValuePool,
   sample: number,
   memory: MemoryTracker,
-): { list: Places; add: (place: number) => number } {
-  if (values instanceof TextPlaces) {
+): { list: ValuePool; add: (id: number) => number } {
+  if (values instanceof TextPool) {
     const list = new TextList(values.runOf(sample).encoding === 'binary', memory);
-    const add = (place: number): number => {
-      const run = values.runOf(place);
-      return list.append(run, place - run.first);
+    const add = (id: number): number => {
+      const run = values.runOf(id);
+      return list.append(run, id - run.first);
     };
     return { list, add };
   }
-  if (values instanceof WidePlaces) {
+  if (values instanceof WidePool) {
     const list = Object.assign(new WideList(values, memory), {
       topLeast: values.topLeast,
       topGreatest: values.topGreatest,
     });
-    const add = (place: number): number => {
+    const add = (id: number): number => {
       const copy = list.add();
-      for (let k = 0; k < list.limbCount; k++) list.limbs[copy * list.limbCount + k] = values.limb(place, k);
+      for (let k = 0; k < list.limbCount; k++) list.limbs[copy * list.limbCount + k] = values.limb(id, k);
       return copy;
     };
     return { list, add };
   }
   const list = new ValueList();
-  const add = (place: number): number => {
+  const add = (id: number): number => {
     memory.consume(VALUE_BYTES);
-    return list.add(values.at(place));
+    return list.add(values.at(id));
   };
   return { list, add };
 }

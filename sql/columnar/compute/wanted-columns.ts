@@ -2,7 +2,7 @@
 
 import { compileExpression, type Expression } from '../../../engine/index.ts';
 import type { PhysicalHashJoin } from '../../planning/plan/physical-plan.ts';
-import { Unfit } from './form.ts';
+import { Unsupported } from './form.ts';
 import type { Columns } from './term.ts';
 
 /** Column positions, or undefined for all columns. */
@@ -37,13 +37,13 @@ export function keptColumns<T>(columns: readonly T[], wanted: ReadonlySet<number
 }
 
 /** Reverses `keptColumns`. Returns `width` columns, of which only the stored ones can be loaded. */
-export function atTheirPlaces(kept: Columns, wanted: ReadonlySet<number>, width: number): Columns {
+export function atTheirPositions(kept: Columns, wanted: ReadonlySet<number>, width: number): Columns {
   let next = 0;
   return Array.from({ length: width }, (_, c) =>
     wanted.has(c)
       ? kept[next++]!
       : () => {
-          throw new Unfit('the column was pruned from the join');
+          throw new Unsupported('the column was pruned from the join');
         },
   );
 }

@@ -8,7 +8,7 @@ import type { ColumnPredicate } from './column-predicates.ts';
 import { boundsIn, type NumberColumn } from './number-rows.ts';
 
 /** A range of row positions. `to` is exclusive. */
-export interface PlaceRange {
+export interface RowRange {
   readonly from: number;
   readonly to: number;
 }
@@ -58,7 +58,7 @@ export class ZoneMapFilter {
   }
 
   /** Returns the ranges of the block that may contain matching rows, in ascending order. */
-  rangesIn(block: BlockView): readonly PlaceRange[] {
+  rangesIn(block: BlockView): readonly RowRange[] {
     const count = Math.ceil(block.length / PACK_ROWS);
     this.packs += count;
     const found: { from: number; to: number }[] = [];

@@ -19,7 +19,7 @@ import { ColumnarReplicas, type ColumnarSettings } from '../columnar-replicas.ts
 import { NODE_POLL_MS } from '../limits.ts';
 import { type NodeLinks, type PartRequest, partSource } from './node-links.ts';
 import type { NodeStatus } from './node-status.ts';
-import { type PartTaker, ServedPart } from './served-part.ts';
+import { type PartConsumer, ServedPart } from './served-part.ts';
 import { SharedParts, type StartPart } from './shared-parts.ts';
 
 export interface ColumnarNodeOptions {
@@ -42,7 +42,7 @@ export interface ColumnarNodeOptions {
 export class ColumnarNode {
   readonly #options: ColumnarNodeOptions;
   readonly #catalog: Catalog;
-  readonly #looks: PeriodicTask;
+  readonly #polls: PeriodicTask;
   readonly #shared: SharedParts;
   #nodes: readonly string[] = [];
   #replicas: ColumnarReplicas | undefined;
@@ -52,13 +52,13 @@ export class ColumnarNode {
     this.#catalog = catalog;
     this.#shared = new SharedParts(options.env.timers);
     // While PD is unreachable, the current sharding stays in effect.
-    this.#looks = notifiedTask({
+    this.#polls = notifiedTask({
       timers: options.env.timers,
       notices: options.storage.notices,
       topics: [COLUMNAR_NODES_TOPIC],
       pollMs: NODE_POLL_MS,
       notifiedMs: () => LOST_NOTICE_MS,
-      round: () => this.#look(),
+      round: () => this.#poll(),
     });
   }
 
@@ -69,13 +69,13 @@ export class ColumnarNode {
     const sync = new SchemaSync(env, storage, address, false);
     const catalog = await Catalog.open(storage, { clock: env.clock, timers: env.timers, sync });
     const node = new ColumnarNode(options, catalog);
-    node.#place(joined.map((one) => one.address));
-    node.#looks.startNow();
+    node.#assignShard(joined.map((one) => one.address));
+    node.#polls.startNow();
     return node;
   }
 
   /** Applies a node list. If the list has changed, the node's shard is recomputed and its replicas are recreated. */
-  #place(nodes: readonly string[]): void {
+  #assignShard(nodes: readonly string[]): void {
     if (nodes.join() === this.#nodes.join()) return;
     const { env, storage, address, columnar } = this.#options;
     this.#nodes = nodes;
@@ -86,18 +86,18 @@ export class ColumnarNode {
       this.#options.onRemoved();
       return;
     }
-    const place = `${shard.index + 1}-of-${shard.of}`;
-    void this.#keepOnly(place);
-    const directory = join(this.#options.directory, place);
+    const shardName = `${shard.index + 1}-of-${shard.of}`;
+    void this.#keepOnly(shardName);
+    const directory = join(this.#options.directory, shardName);
     this.#replicas = new ColumnarReplicas(env, storage, this.#catalog, { ...columnar, shard, directory });
   }
 
   /** Removes the files of other shards. */
-  async #keepOnly(place: string): Promise<void> {
+  async #keepOnly(shardName: string): Promise<void> {
     const { env, directory } = this.#options;
     try {
       for (const name of await env.disk.list(directory)) {
-        if (name !== place) await env.disk.remove(join(directory, name));
+        if (name !== shardName) await env.disk.remove(join(directory, name));
       }
     } catch (error) {
       // The directory does not exist yet, or the files could not be removed. Both are harmless.
@@ -105,9 +105,9 @@ export class ColumnarNode {
     }
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     const nodes = await this.#options.driver.ask({ kind: 'columnar-nodes' });
-    if (!this.#looks.isClosed) this.#place(nodes.map(({ address }) => address));
+    if (!this.#polls.isClosed) this.#assignShard(nodes.map(({ address }) => address));
   }
 
   get replicas(): ColumnarReplicas | undefined {
@@ -120,14 +120,14 @@ export class ColumnarNode {
   }
 
   /** Starts a plan fragment, and returns a function that cancels it. */
-  run(request: PartRequest, taker: PartTaker): () => void {
+  run(request: PartRequest, consumer: PartConsumer): () => void {
     const start: StartPart = (own) => this.#start(request, own);
-    if (request.build !== this.#options.build || !isRepeated(request)) return start(taker);
+    if (request.build !== this.#options.build || !isRepeated(request)) return start(consumer);
     const key = createHash('sha256').update(request.nodes.join()).update(request.query).digest('base64');
-    return this.#shared.run(key, start, taker);
+    return this.#shared.run(key, start, consumer);
   }
 
-  #start(request: PartRequest, taker: PartTaker): () => void {
+  #start(request: PartRequest, consumer: PartConsumer): () => void {
     let isStopped = false;
     let part: ServedPart | undefined;
     const start = async (): Promise<void> => {
@@ -143,10 +143,10 @@ export class ColumnarNode {
         },
       });
       if (isStopped) return;
-      part = new ServedPart(request.query, host, partSource(links, request), taker);
+      part = new ServedPart(request.query, host, partSource(links, request), consumer);
       part.start();
     };
-    start().catch((error: unknown) => taker.fail(error));
+    start().catch((error: unknown) => consumer.fail(error));
     return () => {
       isStopped = true;
       part?.stop();
@@ -154,8 +154,8 @@ export class ColumnarNode {
   }
 
   async close(): Promise<void> {
-    this.#looks.close();
-    await this.#looks.untilIdle();
+    this.#polls.close();
+    await this.#polls.untilIdle();
     this.#replicas?.close();
     this.#shared.close();
     await this.#catalog.close();

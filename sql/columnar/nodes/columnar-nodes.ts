@@ -31,7 +31,7 @@ export interface ColumnarNodesOptions {
 export class ColumnarNodes {
   readonly #options: ColumnarNodesOptions;
   readonly #helpers: HelperPool;
-  readonly #looks: PeriodicTask;
+  readonly #polls: PeriodicTask;
   #nodes: readonly string[] = [];
   /** The status of each node, or undefined if it is unreachable or has a different build or node list. */
   #statuses: readonly (NodeStatus | undefined)[] = [];
@@ -46,16 +46,16 @@ export class ColumnarNodes {
     this.#options = options;
     const { env, catalog, helpers } = options;
     this.#helpers = new HelperPool(env, helpers, new ReadProxy(env));
-    this.#looks = notifiedTask({
+    this.#polls = notifiedTask({
       timers: env.timers,
       notices: catalog.storage.notices,
       topics: [COLUMNAR_NODES_TOPIC, 'schema'],
       pollMs: NODE_POLL_MS,
       delayMs: NODE_POLL_MS / 2,
       notifiedMs: () => (this.#needsPolling() ? NODE_POLL_MS : LOST_NOTICE_MS),
-      round: () => this.#look(),
+      round: () => this.#poll(),
     });
-    this.#looks.startNow();
+    this.#polls.startNow();
   }
 
   /** The processes of this gateway that combine the results of the nodes. */
@@ -63,7 +63,7 @@ export class ColumnarNodes {
     return this.#helpers.processIds;
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     const { driver, links } = this.#options;
     let nodes: readonly string[];
     try {
@@ -74,19 +74,19 @@ export class ColumnarNodes {
       nodes = this.#nodes;
     }
     const statuses = await Promise.all(nodes.map((address) => links.status(address).catch(reportIfBug)));
-    const hadNodes = this.isThere;
+    const hadNodes = this.hasNodes;
     this.#nodes = nodes;
     this.#statuses = statuses.map((status) => (status !== undefined && this.#fits(status) ? status : undefined));
     const ready = this.#readyTables();
     const isSame = ready.size === this.#ready.size && [...ready].every((id) => this.#ready.has(id));
     this.#ready = ready;
     if (!isSame) this.epoch++;
-    if (hadNodes !== this.isThere) this.onChange?.();
+    if (hadNodes !== this.hasNodes) this.onChange?.();
   }
 
   /** Nodes publish no notices, so they are polled while they have replicas or are not in order. */
   #needsPolling(): boolean {
-    if (!this.isThere) return false;
+    if (!this.hasNodes) return false;
     if (this.#statuses.some((status) => status === undefined || status.tables.length > 0)) return true;
     const databases = [...this.#options.catalog.snapshot().databases.values()];
     return databases.some(({ tables }) => [...tables.values()].some((table) => columnarReplicasOf(table) > 0));
@@ -104,7 +104,7 @@ export class ColumnarNodes {
   }
 
   /** Whether the cluster has columnar nodes. If so, gateways keep no replicas of their own. */
-  get isThere(): boolean {
+  get hasNodes(): boolean {
     return this.#nodes.length > 0;
   }
 
@@ -119,7 +119,7 @@ export class ColumnarNodes {
     return this.#statuses.map((status) => status?.tables.find(({ id }) => id === tableId));
   }
 
-  way(): ColumnarRoute {
+  route(): ColumnarRoute {
     const nodes = this.#nodes;
     return {
       spread: { nodes: nodes.length },
@@ -136,8 +136,8 @@ export class ColumnarNodes {
   }
 
   async close(): Promise<void> {
-    this.#looks.close();
-    await this.#looks.untilIdle();
+    this.#polls.close();
+    await this.#polls.untilIdle();
     this.#helpers.close();
     this.#options.links.close();
   }

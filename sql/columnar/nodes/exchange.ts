@@ -17,7 +17,7 @@ export function compileExchange(plan: PhysicalExchange, nodes: NodeCalls, own: n
   return (context) => new Exchange(plan, tables, { nodes, own }, context);
 }
 
-interface Place {
+interface Site {
   readonly nodes: NodeCalls;
   readonly own: number | undefined;
 }
@@ -35,7 +35,7 @@ class Exchange implements Operator {
   readonly output: readonly FieldType[];
   readonly #plan: PhysicalExchange;
   readonly #tables: readonly number[];
-  readonly #place: Place;
+  readonly #site: Site;
   readonly #context: ExecutionContext;
   /** The fragments that have not finished. */
   readonly #open = new Set<number>();
@@ -44,17 +44,17 @@ class Exchange implements Operator {
   #failure: { readonly error: unknown } | undefined;
   #wake: (() => void) | undefined;
 
-  constructor(plan: PhysicalExchange, tables: readonly number[], place: Place, context: ExecutionContext) {
+  constructor(plan: PhysicalExchange, tables: readonly number[], site: Site, context: ExecutionContext) {
     this.output = plan.columns.map(({ type }) => type);
     this.#plan = plan;
     this.#tables = tables;
-    this.#place = place;
+    this.#site = site;
     this.#context = context;
   }
 
   open(): void {
     this.close();
-    const { nodes } = this.#place;
+    const { nodes } = this.#site;
     const query = this.#packed();
     const ts = nodes.task.columnsAt!;
     for (let node = 0; node < nodes.nodes; node++) {
@@ -66,7 +66,7 @@ class Exchange implements Operator {
 
   #packed(): Buffer {
     const { child, key } = this.#plan;
-    const { nodes, own } = this.#place;
+    const { nodes, own } = this.#site;
     const { parameters } = this.#context;
     const query: PortableQuery = {
       plan: { plan: child, initial: [], slotCount: parameters.length },
@@ -90,7 +90,7 @@ class Exchange implements Operator {
       this.#wake = undefined;
       waiting?.();
     };
-    this.#place.nodes.call({ kind: 'part', part, first }).then(
+    this.#site.nodes.call({ kind: 'part', part, first }).then(
       (message) => {
         if (!this.#open.has(part)) return;
         this.#arrived.push({ part, message });
@@ -130,12 +130,12 @@ class Exchange implements Operator {
    * reports them.
    */
   #keep(result: TaskResult): void {
-    const { nodes, own = 0 } = this.#place;
+    const { nodes, own = 0 } = this.#site;
     if (own === 0) nodes.keep(result);
   }
 
   close(): void {
-    for (const part of this.#open) this.#place.nodes.call({ kind: 'end-part', part }).catch(reportIfBug);
+    for (const part of this.#open) this.#site.nodes.call({ kind: 'end-part', part }).catch(reportIfBug);
     this.#open.clear();
     this.#arrived.length = 0;
     this.#failure = undefined;

@@ -57,11 +57,11 @@ export class PartRows implements RowsSink<Batch> {
   #wantedOf(batch: Batch): Batch {
     if (this.#key === undefined) return batch;
     const keys = this.#key.evaluate(batch, this.#evaluation).values;
-    const places: number[] = [];
+    const selection: number[] = [];
     for (let row = 0; row < batch.length; row++) {
-      if (shardOfValue(keys[row]!, this.#nodes) === this.#asker) places.push(row);
+      if (shardOfValue(keys[row]!, this.#nodes) === this.#asker) selection.push(row);
     }
-    return places.length === batch.length ? batch : gatherBatch(batch, places);
+    return selection.length === batch.length ? batch : gatherBatch(batch, selection);
   }
 
   flush(): void {

@@ -11,7 +11,7 @@ import { unpack } from '../../offload/packing.ts';
 import { OpenParts, PART_END, type PartCall, type PartSource } from '../../offload/parts.ts';
 
 /** The requester of the fragment. */
-export interface PartTaker {
+export interface PartConsumer {
   /** Resolves when the requester can accept more. */
   send(message: Uint8Array): ValueOrPromise<void>;
   end(): void;
@@ -26,15 +26,15 @@ export class ServedPart implements HostedQuery {
   readonly mayStartAgain = false;
   readonly #host: QueryHost;
   readonly #parts: OpenParts;
-  readonly #taker: PartTaker;
+  readonly #consumer: PartConsumer;
   isOver = false;
 
   /** `nodes` starts the fragments that this fragment requests from other nodes. */
-  constructor(query: Uint8Array, host: QueryHost, nodes: PartSource, taker: PartTaker) {
+  constructor(query: Uint8Array, host: QueryHost, nodes: PartSource, consumer: PartConsumer) {
     this.body = [query];
     this.#host = host;
     this.#parts = new OpenParts(nodes);
-    this.#taker = taker;
+    this.#consumer = consumer;
   }
 
   start(): void {
@@ -62,7 +62,7 @@ export class ServedPart implements HostedQuery {
         return;
       }
       case 'done':
-        void this.#taker.send(Buffer.concat([END, body]));
+        void this.#consumer.send(Buffer.concat([END, body]));
         this.end(undefined);
         return;
       default:
@@ -71,7 +71,7 @@ export class ServedPart implements HostedQuery {
   }
 
   async #pass(message: Uint8Array): Promise<void> {
-    await this.#taker.send(message);
+    await this.#consumer.send(message);
     if (!this.isOver) this.#host.passed(this, message.length);
   }
 
@@ -79,8 +79,8 @@ export class ServedPart implements HostedQuery {
     if (this.isOver) return;
     this.isOver = true;
     this.#parts.close();
-    if (error === undefined) this.#taker.end();
-    else this.#taker.fail(error);
+    if (error === undefined) this.#consumer.end();
+    else this.#consumer.fail(error);
   }
 
   startAgain(): void {

@@ -9,10 +9,10 @@
 
 import type { TimerHandle, Timers } from '../../../base/index.ts';
 import { MAX_SHARED_BYTES, MAX_SHARED_PART_BYTES, SHARED_PART_MS } from '../limits.ts';
-import type { PartTaker } from './served-part.ts';
+import type { PartConsumer } from './served-part.ts';
 
 /** Starts the fragment, and returns a function that cancels it. */
-export type StartPart = (taker: PartTaker) => () => void;
+export type StartPart = (consumer: PartConsumer) => () => void;
 
 type Outcome =
   | { readonly kind: 'complete' | 'cancelled' | 'too-large' }
@@ -37,21 +37,21 @@ export class SharedParts {
   }
 
   /** Returns a function that cancels the request. */
-  run(key: string, start: StartPart, taker: PartTaker): () => void {
+  run(key: string, start: StartPart, consumer: PartConsumer): () => void {
     const known = this.#recordings.get(key);
-    if (known === undefined) return this.#record(key, start, taker);
-    if (known.expiry !== undefined) return replay(known.messages, taker);
+    if (known === undefined) return this.#record(key, start, consumer);
+    if (known.expiry !== undefined) return replay(known.messages, consumer);
     let stop = (): void => void known.waiting.delete(settle);
     const settle = (outcome: Outcome): void => {
-      if (outcome.kind === 'failed') taker.fail(outcome.error);
-      else if (outcome.kind === 'complete') stop = replay(known.messages, taker);
-      else stop = outcome.kind === 'cancelled' ? this.run(key, start, taker) : start(taker);
+      if (outcome.kind === 'failed') consumer.fail(outcome.error);
+      else if (outcome.kind === 'complete') stop = replay(known.messages, consumer);
+      else stop = outcome.kind === 'cancelled' ? this.run(key, start, consumer) : start(consumer);
     };
     known.waiting.add(settle);
     return () => stop();
   }
 
-  #record(key: string, start: StartPart, taker: PartTaker): () => void {
+  #record(key: string, start: StartPart, consumer: PartConsumer): () => void {
     const recording: Recording = { messages: [], bytes: 0, waiting: new Set(), expiry: undefined };
     this.#recordings.set(key, recording);
     let isRecording = true;
@@ -66,16 +66,16 @@ export class SharedParts {
     const stop = start({
       send: (message) => {
         if (isRecording && !this.#add(recording, message)) finish({ kind: 'too-large' });
-        const taken = taker.send(message);
+        const taken = consumer.send(message);
         return isRecording ? undefined : taken;
       },
       end: () => {
         finish({ kind: 'complete' });
-        taker.end();
+        consumer.end();
       },
       fail: (error) => {
         finish({ kind: 'failed', error });
-        taker.fail(error);
+        consumer.fail(error);
       },
     });
     return () => {
@@ -110,13 +110,13 @@ export class SharedParts {
   }
 }
 
-function replay(messages: readonly Uint8Array[], taker: PartTaker): () => void {
+function replay(messages: readonly Uint8Array[], consumer: PartConsumer): () => void {
   let isStopped = false;
   const send = async (): Promise<void> => {
-    for (const message of messages) if (!isStopped) await taker.send(message);
-    if (!isStopped) taker.end();
+    for (const message of messages) if (!isStopped) await consumer.send(message);
+    if (!isStopped) consumer.end();
   };
-  send().catch((error: unknown) => taker.fail(error));
+  send().catch((error: unknown) => consumer.fail(error));
   return () => {
     isStopped = true;
   };

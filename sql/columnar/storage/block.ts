@@ -73,8 +73,8 @@ export class OpenBlock {
     for (; this.#indexedRows < this.length; this.#indexedRows++) {
       this.#index.set(this.keys.keyAt(this.#indexedRows), this.#indexedRows);
     }
-    const place = this.#index.get(key);
-    return place === undefined || this.removals.has(place) ? NO_ROW : place;
+    const row = this.#index.get(key);
+    return row === undefined || this.removals.has(row) ? NO_ROW : row;
   }
 
   /** The current rows. It is the same object until more are appended. */

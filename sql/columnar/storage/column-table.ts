@@ -24,7 +24,7 @@ import { OpenBlock } from './block.ts';
 import type { ChangeBatch } from './change-batch.ts';
 import { Column } from './column.ts';
 import { chooseMerge, mergeBlocks, type SealedBlock } from './compaction.ts';
-import { APPENDED_ROWS, FOLDED_BYTES, KEPT_MS, SEALED_AFTER_LOAD_ROWS, TIDY_MS } from './limits.ts';
+import { APPENDED_ROWS, COMPACTION_MS, FOLDED_BYTES, KEPT_MS, SEALED_AFTER_LOAD_ROWS } from './limits.ts';
 import { type Change, isDeletion, PendingChanges, packedRows } from './pending-changes.ts';
 import { NEVER, Removals } from './removals.ts';
 import { hashOfKey, KeyList, keyOfRow, NO_ROW } from './row-keys.ts';
@@ -35,8 +35,8 @@ import { TableDictionaries } from './table-dictionaries.ts';
 import { type BlockContents, type BlockState, ReplicaView, type VisibleRows } from './table-view.ts';
 
 /** The replica cannot apply further changes and has to be rebuilt. */
-export class CopyOutdated extends Error {
-  override readonly name = 'CopyOutdated';
+export class ReplicaOutdated extends Error {
+  override readonly name = 'ReplicaOutdated';
 }
 
 /** The bytes that a replica holds outside the cache, by what frees them. */
@@ -74,8 +74,8 @@ export class ColumnTable {
   /** A copy of the open block's rows as a segment, for the manifest. */
   #savedOpen: EncodedSegment | undefined;
   #lastBlockId = 0;
-  /** When `tidy` last found nothing to do. */
-  #tidied: { readonly lastBlockId: number; readonly ts: Ts } | undefined;
+  /** When `compact` last found nothing to do. */
+  #compacted: { readonly lastBlockId: number; readonly ts: Ts } | undefined;
   /** The last key of the initial snapshot so far. Undefined when no load is in progress. */
   #lastLoaded: string | undefined;
   /** The number of live rows. */
@@ -93,15 +93,15 @@ export class ColumnTable {
 
   /** Restores a saved replica. It reads the dictionaries, but no segment. Throws SegmentDamaged. */
   static restore(saved: SavedTable, storage: TableStorage): ColumnTable {
-    const copy = new ColumnTable(saved.table, saved.baseTs, storage);
-    for (const dictionary of saved.dictionaries) copy.#dictionaries.restore(dictionary);
+    const replica = new ColumnTable(saved.table, saved.baseTs, storage);
+    for (const dictionary of saved.dictionaries) replica.#dictionaries.restore(dictionary);
     for (const block of saved.blocks) {
-      copy.#sealed.push(copy.#sealedBlock(block, Removals.of(block.removed)));
-      copy.rows += block.footer.length - block.removed.count;
+      replica.#sealed.push(replica.#sealedBlock(block, Removals.of(block.removed)));
+      replica.rows += block.footer.length - block.removed.count;
     }
-    copy.#resolvedTs = saved.resolvedTs;
-    copy.#oldest = saved.oldest;
-    return copy;
+    replica.#resolvedTs = saved.resolvedTs;
+    replica.#oldest = saved.oldest;
+    return replica;
   }
 
   /** Returns the state as of `resolvedTs`. The storage has been given all of its files. */
@@ -133,13 +133,13 @@ export class ColumnTable {
     return this.#resolvedTs;
   }
 
-  /** Applies a new table definition. Throws CopyOutdated if the rows would have to be read again. */
+  /** Applies a new table definition. Throws ReplicaOutdated if the rows would have to be read again. */
   define(table: TableInfo): void {
     const before = new Map(this.#columns.map((column) => [column.id, column]));
     for (const column of table.columns) {
       const known = before.get(column.id);
       if (known !== undefined && !isSameForm(known.type, column.type))
-        throw new CopyOutdated(`the type of column ${column.name} has changed`);
+        throw new ReplicaOutdated(`the type of column ${column.name} has changed`);
     }
     const isSame =
       table.columns.length === before.size && table.columns.every(({ id }, i) => this.#columns[i]?.id === id);
@@ -165,7 +165,7 @@ export class ColumnTable {
     const keys = new KeyList();
     keys.addRows(rows);
     if (!keys.isAscending() || keys.compare(0, this.#lastLoaded ?? '') <= 0) {
-      throw new CopyOutdated('the snapshot has a key twice or out of order');
+      throw new ReplicaOutdated('the snapshot has a key twice or out of order');
     }
     this.#lastLoaded = keys.keyAt(rows.count - 1);
     for (let from = 0; from < rows.count; ) {
@@ -210,7 +210,7 @@ export class ColumnTable {
     const { nextColumnId } = this.#table;
     for (let i = 0; i < count; i++) {
       if (lastColumnId(bytes, places[4 * i + 2]!) >= nextColumnId)
-        throw new CopyOutdated('a row has a column that the replica does not know');
+        throw new ReplicaOutdated('a row has a column that the replica does not know');
     }
   }
 
@@ -244,7 +244,7 @@ export class ColumnTable {
   /** Returns the open block as a segment whose file the storage has. It replaces an earlier one with fewer rows. */
   #encode({ contents, removals }: OpenBlock): EncodedSegment {
     if (this.#savedOpen?.footer.length === contents.length) return this.#savedOpen;
-    const isLive = (place: number): boolean => !removals.has(place);
+    const isLive = (row: number): boolean => !removals.has(row);
     const encoded = encodeContents(contents, contents.columnIds, this.#storage.values, isLive);
     this.#storage.keep(encoded.file);
     if (this.#savedOpen !== undefined) this.#storage.retire(this.#savedOpen.file);
@@ -274,7 +274,7 @@ export class ColumnTable {
   resolve(ts: Ts): void {
     if (ts <= this.#resolvedTs) return;
     const time = this.#timeOf(ts);
-    if (!Number.isSafeInteger(time)) throw new CopyOutdated('the base timestamp of the replica is too old');
+    if (!Number.isSafeInteger(time)) throw new ReplicaOutdated('the base timestamp of the replica is too old');
     // The last rows of the snapshot stay apart from changed ones, so their keys remain in order.
     if (this.#lastLoaded !== undefined && (this.#open?.block.length ?? 0) >= SEALED_AFTER_LOAD_ROWS) this.#seal();
     this.#lastLoaded = undefined;
@@ -320,9 +320,9 @@ export class ColumnTable {
     const open = this.#open?.block;
     const keys: string[] = [];
     for (const [key, time] of times) {
-      const place = open?.find(key) ?? NO_ROW;
-      if (place === NO_ROW) keys.push(key);
-      else this.#remove(open!.removals, place, time);
+      const row = open?.find(key) ?? NO_ROW;
+      if (row === NO_ROW) keys.push(key);
+      else this.#remove(open!.removals, row, time);
     }
     keys.sort();
     const hashes = keys.map(hashOfKey);
@@ -336,16 +336,16 @@ export class ColumnTable {
       for (let at = lowerBound(keys, least); at < keys.length && keys[at]! <= greatest; at++) {
         if (isFound[at] === 1) continue;
         find ??= segment.index.finder();
-        const place = find(keys[at]!, hashes[at]!);
-        if (place === NO_ROW || removals.has(place)) continue;
-        this.#remove(removals, place, times.get(keys[at]!)!);
+        const row = find(keys[at]!, hashes[at]!);
+        if (row === NO_ROW || removals.has(row)) continue;
+        this.#remove(removals, row, times.get(keys[at]!)!);
         isFound[at] = 1;
       }
     }
   }
 
-  #remove(removals: Removals, place: number, time: number): void {
-    removals.add(place, time);
+  #remove(removals: Removals, row: number, time: number): void {
+    removals.add(row, time);
     this.rows--;
   }
 
@@ -378,13 +378,14 @@ export class ColumnTable {
   }
 
   /** Does one step of compaction, which writes at most one segment. Returns whether there was anything to do. */
-  tidy(): boolean {
-    const tidied = this.#tidied;
-    if (tidied?.lastBlockId === this.#lastBlockId && earlierTs(this.#resolvedTs, TIDY_MS) < tidied.ts) return false;
+  compact(): boolean {
+    const compacted = this.#compacted;
+    if (compacted?.lastBlockId === this.#lastBlockId && earlierTs(this.#resolvedTs, COMPACTION_MS) < compacted.ts)
+      return false;
     this.forgetHistory(KEPT_MS, FOLDED_BYTES);
     const oldest = this.#timeBefore(KEPT_MS);
     const blocks = chooseMerge(this.#sealed, oldest, this.#storage);
-    this.#tidied = blocks.length === 0 ? { lastBlockId: this.#lastBlockId, ts: this.#resolvedTs } : undefined;
+    this.#compacted = blocks.length === 0 ? { lastBlockId: this.#lastBlockId, ts: this.#resolvedTs } : undefined;
     if (blocks.length === 0) return false;
     this.#oldest = oldest;
     const options = { columns: this.#columns, oldest, storage: this.#storage, dictionaryOf: this.#dictionaries.of };

@@ -269,8 +269,8 @@ function noPacks(): Float64Array {
   return packs;
 }
 
-function widen(packs: Float64Array, place: number, number: number): void {
-  const at = 2 * Math.floor(place / PACK_ROWS);
+function widen(packs: Float64Array, row: number, number: number): void {
+  const at = 2 * Math.floor(row / PACK_ROWS);
   if (number < packs[at]!) packs[at] = number;
   if (number > packs[at + 1]!) packs[at + 1] = number;
 }

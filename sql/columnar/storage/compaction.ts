@@ -107,22 +107,22 @@ export function mergeBlocks(
     const ownKeys = segment.keys();
     const times = segment.lastAdded > oldest ? segment.added() : undefined;
     const moved = new Int32Array(segment.length).fill(NO_ROW);
-    for (const place of kept) {
-      moved[place] = keys.length;
-      if (times !== undefined && times[place]! > oldest) added[keys.length] = times[place]!;
+    for (const row of kept) {
+      moved[row] = keys.length;
+      if (times !== undefined && times[row]! > oldest) added[keys.length] = times[row]!;
       lastAdded = Math.max(lastAdded, added[keys.length]!);
-      keys.addFrom(ownKeys, place);
+      keys.addFrom(ownKeys, row);
     }
-    forEachRemoval(before.snapshot, (place, time) => {
+    forEachRemoval(before.snapshot, (row, time) => {
       if (time <= oldest) return;
-      assert(moved[place] !== NO_ROW, 'a row that a reader can see is kept');
-      removals.add(moved[place]!, time);
+      assert(moved[row] !== NO_ROW, 'a row that a reader can see is kept');
+      removals.add(moved[row]!, time);
     });
   }
   const live = blocks.reduce((sum, block) => sum + block.segment.length - block.removals.count, 0);
   assert(length - removals.count === live, 'a merge keeps the number of live rows');
 
   // 4. Index the keys, which asserts that each has at most one live row.
-  writer.addKeys(keys, (place) => !removals.has(place));
+  writer.addKeys(keys, (row) => !removals.has(row));
   return { encoded: writer.finish(lastAdded > 0 ? added : undefined, lastAdded), removals };
 }

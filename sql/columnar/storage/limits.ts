@@ -22,7 +22,7 @@ export const MAX_DICTIONARY = 100_000;
 export const KEPT_MS = 60_000;
 
 /** How often blocks are checked for dead rows, unless a new one has been sealed. */
-export const TIDY_MS = 1000;
+export const COMPACTION_MS = 1000;
 
 /** A block is compacted once more than this share of its rows is visible to no reader. */
 export const MAX_DEAD_SHARE = 0.3;

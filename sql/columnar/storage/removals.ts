@@ -13,7 +13,7 @@ export const NEVER = Number.POSITIVE_INFINITY;
 export interface RemovedRows {
   /** One bit for each row that is visible to no reader. */
   readonly folded: Uint8Array;
-  /** The other removed rows, in runs of one time. Run i ends at `ends[i]` in `places`. */
+  /** The other removed rows, in runs of one time. Run i ends at `ends[i]` in `places`, as manifests name them. */
   readonly places: Int32Array;
   readonly times: Float64Array;
   readonly ends: Int32Array;
@@ -27,22 +27,19 @@ const NONE: RemovedRows = {
   ...{ count: 0, lastTime: 0 },
 };
 
-function hasBit(bitmap: Uint8Array, place: number): boolean {
-  return place >>> 3 < bitmap.length && (bitmap[place >>> 3]! & (1 << (place & 7))) !== 0;
+function hasBit(bitmap: Uint8Array, row: number): boolean {
+  return row >>> 3 < bitmap.length && (bitmap[row >>> 3]! & (1 << (row & 7))) !== 0;
 }
 
 /** Returns the bitmap, or a larger copy, with one more bit set. */
-function withBit(bitmap: Uint8Array, place: number): Uint8Array {
-  const larger = ensureCapacity(bitmap, (place >>> 3) + 1);
-  larger[place >>> 3]! |= 1 << (place & 7);
+function withBit(bitmap: Uint8Array, row: number): Uint8Array {
+  const larger = ensureCapacity(bitmap, (row >>> 3) + 1);
+  larger[row >>> 3]! |= 1 << (row & 7);
   return larger;
 }
 
 /** Calls `visit` for each removal that is not folded. */
-export function forEachRemoval(
-  { places, times, ends }: RemovedRows,
-  visit: (place: number, time: number) => void,
-): void {
+export function forEachRemoval({ places, times, ends }: RemovedRows, visit: (row: number, time: number) => void): void {
   for (let run = 0, at = 0; run < times.length; run++) for (; at < ends[run]!; at++) visit(places[at]!, times[run]!);
 }
 
@@ -55,16 +52,15 @@ export function visibleRows(
 ): Int32Array {
   const hidden = new Uint8Array(Math.max(removed.folded.length, Math.ceil(length / 8)));
   hidden.set(removed.folded);
-  forEachRemoval(removed, (place, removedAt) => {
-    if (removedAt <= time) withBit(hidden, place);
+  forEachRemoval(removed, (row, removedAt) => {
+    if (removedAt <= time) withBit(hidden, row);
   });
-  if (added !== undefined)
-    for (let place = 0; place < length; place++) if (added[place]! > time) withBit(hidden, place);
+  if (added !== undefined) for (let row = 0; row < length; row++) if (added[row]! > time) withBit(hidden, row);
   const rows = new Int32Array(length);
   let count = 0;
-  for (let place = 0; place < length; place++) {
-    rows[count] = place;
-    count += ~(hidden[place >>> 3]! >>> (place & 7)) & 1;
+  for (let row = 0; row < length; row++) {
+    rows[count] = row;
+    count += ~(hidden[row >>> 3]! >>> (row & 7)) & 1;
   }
   assert(
     added !== undefined || time < removed.lastTime || count === length - removed.count,
@@ -81,7 +77,7 @@ export class Removals {
   /** One bit for each removed row, folded or not. */
   #all: Uint8Array = NONE.folded;
   #folded = NONE.folded;
-  #places = NONE.places;
+  #rows = NONE.places;
   #times = NONE.times;
   #ends = NONE.ends;
   #listed = 0;
@@ -92,7 +88,7 @@ export class Removals {
     const removals = new Removals();
     removals.#all = new Uint8Array(saved.folded);
     removals.#folded = saved.folded;
-    forEachRemoval(saved, (place, time) => removals.add(place, time));
+    forEachRemoval(saved, (row, time) => removals.add(row, time));
     removals.count = saved.count;
     removals.#lastTime = saved.lastTime;
     removals.#snapshot = saved;
@@ -105,14 +101,14 @@ export class Removals {
 
   /** The memory that folding everything would free. */
   get listBytes(): number {
-    return this.#places.byteLength + this.#times.byteLength + this.#ends.byteLength;
+    return this.#rows.byteLength + this.#times.byteLength + this.#ends.byteLength;
   }
 
   /** It is the same object until something changes. */
   get snapshot(): RemovedRows {
     this.#snapshot ??= {
       folded: this.#folded,
-      places: this.#places.subarray(0, this.#listed),
+      places: this.#rows.subarray(0, this.#listed),
       times: this.#times.subarray(0, this.#runs),
       ends: this.#ends.slice(0, this.#runs),
       count: this.count,
@@ -121,29 +117,29 @@ export class Removals {
     return this.#snapshot;
   }
 
-  has(place: number): boolean {
-    return hasBit(this.#all, place);
+  has(row: number): boolean {
+    return hasBit(this.#all, row);
   }
 
   /** The row must be live. */
-  add(place: number, time: number): void {
-    assert(!this.has(place), 'a row is live when it is removed');
-    this.#all = withBit(this.#all, place);
-    this.#list(place, time);
+  add(row: number, time: number): void {
+    assert(!this.has(row), 'a row is live when it is removed');
+    this.#all = withBit(this.#all, row);
+    this.#list(row, time);
     this.count++;
     this.#lastTime = Math.max(this.#lastTime, time);
     this.#snapshot = undefined;
   }
 
-  #list(place: number, time: number): void {
+  #list(row: number, time: number): void {
     if (this.#runs === 0 || this.#times[this.#runs - 1] !== time) {
       this.#times = ensureCapacity(this.#times, this.#runs + 1);
       this.#ends = ensureCapacity(this.#ends, this.#runs + 1);
       this.#times[this.#runs++] = time;
       this.#firstTime = Math.min(this.#firstTime, time);
     }
-    this.#places = ensureCapacity(this.#places, this.#listed + 1);
-    this.#places[this.#listed++] = place;
+    this.#rows = ensureCapacity(this.#rows, this.#listed + 1);
+    this.#rows[this.#listed++] = row;
     this.#ends[this.#runs - 1] = this.#listed;
   }
 
@@ -163,11 +159,11 @@ export class Removals {
     if (this.#listed === 0 || this.count - this.countBy(time) > this.#listed / 2) return false;
     const before = this.snapshot;
     this.#folded = new Uint8Array(this.#folded);
-    [this.#places, this.#times, this.#ends] = [NONE.places, NONE.times, NONE.ends];
+    [this.#rows, this.#times, this.#ends] = [NONE.places, NONE.times, NONE.ends];
     [this.#listed, this.#runs, this.#firstTime, this.#snapshot] = [0, 0, NEVER, undefined];
-    forEachRemoval(before, (place, removedAt) => {
-      if (removedAt > time) this.#list(place, removedAt);
-      else this.#folded = withBit(this.#folded, place);
+    forEachRemoval(before, (row, removedAt) => {
+      if (removedAt > time) this.#list(row, removedAt);
+      else this.#folded = withBit(this.#folded, row);
     });
     return true;
   }

@@ -1,4 +1,4 @@
-/** What a columnar replica needs from the place that holds its files, and the image of it that a manifest stores. */
+/** What a columnar replica needs from the owner of its files, and the image of it that a manifest stores. */
 
 import type { ColumnId, Ts } from '../../../base/index.ts';
 import type { TableInfo } from '../../../engine/index.ts';

@@ -40,7 +40,7 @@ export interface BlockView {
    */
   part(column: ColumnId): ColumnPart | undefined;
   /** Returns the handle of a row. The table must have integer handles. */
-  handles(place: number): Datum;
+  handles(row: number): Datum;
   /** Returns whether a handle is not a safe integer, without any I/O. */
   hasWideHandles?(): boolean;
 }
@@ -48,8 +48,8 @@ export interface BlockView {
 export interface RowTest {
   /** Returns the rows that have to be tested, or undefined for all. */
   candidates(): Int32Array | undefined;
-  /** Returns those of `places`, or else of the rows `from` to `to` − 1, that pass. It is valid until the next call. */
-  passing(from: number, to: number, places: Int32Array | undefined): Int32Array;
+  /** Returns those of `selection`, or else of the rows `from` to `to` − 1, that pass. It is valid until the next call. */
+  passing(from: number, to: number, selection: Int32Array | undefined): Int32Array;
 }
 
 /** The reads of sealed columns through one view. */
@@ -176,10 +176,10 @@ class StateView implements BlockView {
     return part;
   }
 
-  handles(place: number): Datum {
+  handles(row: number): Datum {
     const current = this.#view.enter(this.#state);
     current.keys ??= this.#state.contents.keys();
-    return current.keys.handleAt(place);
+    return current.keys.handleAt(row);
   }
 
   hasWideHandles(): boolean {

@@ -9,7 +9,7 @@ import type { HostedStatement } from '../../offload/helper.ts';
 import { pack } from '../../offload/packing.ts';
 import type { PhysicalPlan, PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import { isQuiet } from '../compute/fixed.ts';
-import { Unfit } from '../compute/form.ts';
+import { Unsupported } from '../compute/form.ts';
 import type { Parallelism, ParallelRun } from '../compute/pipeline/attempt.ts';
 import { isOutOfMemory } from '../compute/pipeline/held-memory.ts';
 import { type FragmentNode, nodesOf, type ParallelPlan } from '../exchange-planner.ts';
@@ -109,7 +109,7 @@ export class ParallelQuery implements Parallelism {
       this.#hasFailed = true;
       if (inputs.size === 0) return undefined;
       // The inputs may have raised warnings, which only a fallback discards.
-      throw new Unfit('the query threads ran out of memory');
+      throw new Unsupported('the query threads ran out of memory');
     }
     for (const { effects } of results) reportWarnings(effects, context.evaluation);
     if (watch !== undefined) addStatistics(watch, nodes, results);

@@ -7,7 +7,7 @@ import type { ColumnId } from '../../../base/index.ts';
 import type { FieldType } from '../../../engine/index.ts';
 import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import { TextHasher, textOrderOf } from '../compute/text/text-order.ts';
-import { TextRun } from '../compute/text/text-places.ts';
+import { TextRun } from '../compute/text/text-pool.ts';
 import { type ColumnPart, NO_TEXT, type NumbersPart } from '../storage/column.ts';
 import type { NumbersSummary } from '../storage/part-summary.ts';
 import type { BlockView, RowTest, TableView } from '../storage/table-view.ts';
@@ -28,7 +28,7 @@ function withRows(block: BlockView, rows: () => Int32Array | undefined, rowTest?
     },
     summary: (column) => block.summary(column),
     part: (column) => block.part(column),
-    handles: (place) => block.handles(place),
+    handles: (row) => block.handles(row),
     hasWideHandles: () => block.hasWideHandles?.() === true,
   };
 }
@@ -130,12 +130,12 @@ export function stripedView(view: TableView, column: ColumnId, { first, width }:
     if (!hasNulls && stripeOf(least) === stripeOf(greatest)) {
       return isOwn(stripeOf(least)) ? block : withRows(block, () => NO_ROWS);
     }
-    return testedBlock(block, (from, to, places) => {
+    return testedBlock(block, (from, to, selection) => {
       const { values, nulls } = block.part(column) as NumbersPart;
       if (chosen.length < block.length) chosen = new Int32Array(block.length);
       let found = 0;
-      for (let at = 0, length = places?.length ?? to - from, last = Number.NaN, owned = 0; at < length; at++) {
-        const row = places === undefined ? from + at : places[at]!;
+      for (let at = 0, length = selection?.length ?? to - from, last = Number.NaN, owned = 0; at < length; at++) {
+        const row = selection === undefined ? from + at : selection[at]!;
         const stripe = nulls?.[row] === 1 ? 0 : stripeOf(values[row]!);
         if (stripe !== last) owned = +isOwn(stripe);
         last = stripe;
@@ -162,11 +162,11 @@ function chooseOwn(keys: Int32Array, from: number, to: number, { index, count }:
   return found;
 }
 
-function keepOwn(keys: Int32Array, places: Int32Array, { index, count }: Share, chosen: Int32Array): number {
+function keepOwn(keys: Int32Array, selection: Int32Array, { index, count }: Share, chosen: Int32Array): number {
   let found = 0;
-  for (let at = 0; at < places.length; at++) {
-    chosen[found] = places[at]!;
-    found = (found + owns(keys[places[at]!]!, index, count)) | 0;
+  for (let at = 0; at < selection.length; at++) {
+    chosen[found] = selection[at]!;
+    found = (found + owns(keys[selection[at]!]!, index, count)) | 0;
   }
   return found;
 }
@@ -187,13 +187,13 @@ class HashSelector {
     this.#share = share;
   }
 
-  select(block: BlockView, from: number, to: number, places: Int32Array | undefined): Int32Array {
+  select(block: BlockView, from: number, to: number, selection: Int32Array | undefined): Int32Array {
     if (this.#last?.block !== block)
       this.#last = { block, keys: this.#keysOf(block.part(this.#column)!, block.length) };
     if (this.#chosen.length < block.length) this.#chosen = new Int32Array(block.length);
     const [{ keys }, share, chosen] = [this.#last, this.#share, this.#chosen];
     const found =
-      places === undefined ? chooseOwn(keys, from, to, share, chosen) : keepOwn(keys, places, share, chosen);
+      selection === undefined ? chooseOwn(keys, from, to, share, chosen) : keepOwn(keys, selection, share, chosen);
     return chosen.subarray(0, found);
   }
 

@@ -47,7 +47,7 @@ export function compileColumnScan(plan: PhysicalScan, viewOf: ViewOf, batchRows:
 
 /** An undefined `column` stands for the hidden row id. */
 function readerOf(column: ColumnInfo | undefined): ReadValues {
-  if (column === undefined) return (block, rows) => Array.from(rows, (place) => block.handles(place));
+  if (column === undefined) return (block, rows) => Array.from(rows, (row) => block.handles(row));
   const missing = column.originDefault ?? null;
   const read: ReadValues = (block, rows) => {
     const part = block.part(column.id);
@@ -108,9 +108,9 @@ class ColumnScan implements Operator {
       this.#at = 0;
     }
     if (rows !== undefined) return rows.subarray(from, to);
-    const places = new Int32Array(to - from);
-    for (let i = 0; i < places.length; i++) places[i] = from + i;
-    return places;
+    const selection = new Int32Array(to - from);
+    for (let i = 0; i < selection.length; i++) selection[i] = from + i;
+    return selection;
   }
 
   #read(block: BlockView, all: Int32Array): Batch {
@@ -126,7 +126,7 @@ class ColumnScan implements Operator {
       step.columns.forEach(readColumn);
       const passing = step.select({ length: rows.length, columns: columns.map((_, at) => vector(at)) }, evaluation);
       if (passing.length === rows.length) continue;
-      rows = Int32Array.from(passing, (place) => rows[place]!);
+      rows = Int32Array.from(passing, (row) => rows[row]!);
       for (const [at, values] of read.entries()) if (values !== undefined) read[at] = valuesAt(values, passing);
       if (rows.length === 0) break;
     }

@@ -68,7 +68,7 @@ export function joinedView(views: readonly TableView[]): TableView {
       return block.rows;
     },
     hasWideHandles: () => block.hasWideHandles?.() === true,
-    handles: (place) => block.handles(place),
+    handles: (row) => block.handles(row),
     summary: (column) => {
       const summary = block.summary(column);
       if (summary?.kind !== 'codes') return summary;

@@ -117,7 +117,7 @@ export class ReplicaMemory {
   #flush(replica: Replica): void {
     try {
       replica.table.flush();
-      replica.table.tidy();
+      replica.table.compact();
     } catch (error) {
       replica.damaged(String(error));
     }

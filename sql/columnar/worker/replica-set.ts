@@ -209,7 +209,7 @@ export class ReplicaSet {
       table.change(shard === undefined ? decodeChanges(rest) : changesIn(shard, decodeChanges(rest), hasIntegerKeys));
     } else {
       table.resolve(rest.readBigUInt64LE(0) as Ts);
-      table.tidy();
+      table.compact();
       replica.saveIfDue();
     }
     this.memory.balance(replica);

@@ -34,7 +34,7 @@ export function runHelper({ eagerThreads, ...sizes }: HelperTuning = {}): void {
   // itself.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);
   const { connection, isInterrupted } = connectToParent();
-  const [, script = '', temporaryDirectory = tmpdir(), copiesMegabytes, copiesDirectory = '', shard = '', wanted] =
+  const [, script = '', temporaryDirectory = tmpdir(), copiesMegabytes, replicaDirectory = '', shard = '', wanted] =
     process.argv;
   const { processors, heapLimitBytes } = realEnv.host;
   const limit = eagerThreads ?? (Number(wanted) || defaultThreads(processors));
@@ -48,11 +48,11 @@ export function runHelper({ eagerThreads, ...sizes }: HelperTuning = {}): void {
     isInterrupted,
     memoryBytes: memoryShares(realEnv.host).helperStatementsBytes,
     temporaryDirectory,
-    copies: new ReplicaStore({
+    replicas: new ReplicaStore({
       env: realEnv,
       limitBytes: copiesMegabytes === undefined ? Number.POSITIVE_INFINITY : Number(copiesMegabytes) * MEGABYTE,
-      directory: copiesDirectory === IN_MEMORY ? undefined : copiesDirectory || join(temporaryDirectory, 'segments'),
-      isTemporary: copiesDirectory === '',
+      directory: replicaDirectory === IN_MEMORY ? undefined : replicaDirectory || join(temporaryDirectory, 'segments'),
+      isTemporary: replicaDirectory === '',
       shard: parseShard(shard),
       threading: limit > 1 ? threading : undefined,
       ...sizes,

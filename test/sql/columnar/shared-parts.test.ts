@@ -4,15 +4,15 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { realEnv, yieldNow } from '../../../base/index.ts';
 import { MAX_SHARED_PART_BYTES } from '../../../sql/columnar/limits.ts';
-import type { PartTaker } from '../../../sql/columnar/nodes/served-part.ts';
+import type { PartConsumer } from '../../../sql/columnar/nodes/served-part.ts';
 import { SharedParts } from '../../../sql/columnar/nodes/shared-parts.ts';
 
 /** `runs` are the started fragments. A requester never asks for more, and notes what it receives. */
 function sharing(context: TestContext) {
   const parts = new SharedParts(realEnv.timers);
   context.after(() => parts.close());
-  const runs: PartTaker[] = [];
-  const start = (taker: PartTaker): (() => void) => {
+  const runs: PartConsumer[] = [];
+  const start = (taker: PartConsumer): (() => void) => {
     runs.push(taker);
     return () => undefined;
   };

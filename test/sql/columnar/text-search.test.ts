@@ -7,7 +7,7 @@ import { comparatorOf, type FieldType, findCollation, groupKeyOf, likeMatcher } 
 import { FALSE, TRUE, UNDECIDED } from '../../../sql/columnar/compute/text/entry-test.ts';
 import { ranksOf } from '../../../sql/columnar/compute/text/ranks.ts';
 import { textOrderOf } from '../../../sql/columnar/compute/text/text-order.ts';
-import { TextList, TextRun } from '../../../sql/columnar/compute/text/text-places.ts';
+import { TextList, TextRun } from '../../../sql/columnar/compute/text/text-pool.ts';
 import { likeCondition } from '../../../sql/columnar/compute/text/text-search.ts';
 
 const COLLATIONS = [

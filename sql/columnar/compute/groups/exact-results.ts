@@ -9,14 +9,14 @@ import {
 } from '../../../../engine/index.ts';
 import { writeLimbs } from '../../storage/limbs.ts';
 import type { NumberForm } from '../../storage/number-form.ts';
-import { boxOf, flooredInteger, NO_PLACE } from '../form.ts';
+import { boxOf, flooredInteger, NO_ID } from '../form.ts';
 import { boundsIn, type NumberColumn } from '../number-rows.ts';
 import type { ComputedColumn } from '../pipeline/buffers.ts';
 import { divisionOf } from '../terms/numbers.ts';
 import { EXACT, magnitudeOf, UNBOUND } from '../terms/term-code.ts';
 import { LIMB } from '../wide/limb-code.ts';
 import { MAX_DIVIDEND } from '../wide/long-division.ts';
-import { WideList } from '../wide/wide-places.ts';
+import { WideList } from '../wide/wide-pool.ts';
 
 /** An integer for each row: the sum of its limbs times powers of 2^32, and of its carry. NaN in a limb means NULL. */
 export interface Integers {
@@ -51,11 +51,11 @@ export function exactColumn(
     { form, limbCount: Math.ceil((Math.log2(magnitude) + 1.1) / 32), isUnsigned: false },
     memory,
   );
-  const places = new Int32Array(count);
+  const ids = new Int32Array(count);
   for (let row = 0; row < count; row++) {
-    places[row] = Number.isNaN(values[row]) ? NO_PLACE : list.add();
-    if (places[row] === NO_PLACE) continue;
-    const at = places[row]! * list.limbCount;
+    ids[row] = Number.isNaN(values[row]) ? NO_ID : list.add();
+    if (ids[row] === NO_ID) continue;
+    const at = ids[row]! * list.limbCount;
     if (carries.has(row)) writeLimbs(bigintAt(integers, row), list.limbCount, list.limbs, at, 1);
     else {
       for (let k = 0, carry = 0; k < list.limbCount; k++) {
@@ -66,8 +66,8 @@ export function exactColumn(
     }
   }
   return {
-    shape: { form: { kind: 'place', values: list }, nullable, least: NO_PLACE, greatest: count },
-    values: places,
+    shape: { form: { kind: 'id', values: list }, nullable, least: NO_ID, greatest: count },
+    values: ids,
     magnitude,
   };
 }

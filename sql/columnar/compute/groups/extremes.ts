@@ -6,15 +6,15 @@ import {
   type Expression,
   type MemoryTracker,
 } from '../../../../engine/index.ts';
-import { NO_PLACE, Unfit } from '../form.ts';
+import { NO_ID, Unsupported } from '../form.ts';
 import { type ColumnShape, NumberRows, shapeOf } from '../number-rows.ts';
 import type { ComputedColumn } from '../pipeline/buffers.ts';
 import { hasAllDigits, INT, type Term } from '../terms/term-code.ts';
-import { placeComparator, ranksOf } from '../text/ranks.ts';
+import { idComparator, ranksOf } from '../text/ranks.ts';
 import { type TextOrder, textOrderOf } from '../text/text-order.ts';
-import { TextList, TextPlaces } from '../text/text-places.ts';
+import { TextList, TextPool } from '../text/text-pool.ts';
 import { approximation, evaluated, LIMB, normalized, type Wide, wideOfTerm } from '../wide/limb-code.ts';
-import { WidePlaces } from '../wide/wide-places.ts';
+import { WidePool } from '../wide/wide-pool.ts';
 import { type Accumulators, type GroupResult, unlessNull } from './accumulators.ts';
 import { exactColumn } from './exact-results.ts';
 import type { KeyColumn } from './key-table.ts';
@@ -28,7 +28,7 @@ export function extremeOf(states: Accumulators, name: string, arg: Expression): 
   const sign = name === 'min' ? '<' : '>';
   if ('limbs' in value) return wideExtreme(states, name, arg, value);
   const { form, code } = value;
-  if (form.kind !== 'place') {
+  if (form.kind !== 'id') {
     const update = (column: KeyColumn): string => {
       const best = states.cell(column);
       const isBetter = name === 'any_value' ? `${best} !== ${best}` : `!(${best} ${sign}= ${code})`;
@@ -40,11 +40,11 @@ export function extremeOf(states: Accumulators, name: string, arg: Expression): 
     return Object.assign(result, { bound: () => column.values[0]! });
   }
   const { values } = form;
-  if (name !== 'any_value' && values instanceof WidePlaces)
+  if (name !== 'any_value' && values instanceof WidePool)
     return wideExtreme(states, name, arg, wideOfTerm(writer, value)!);
-  const isCopied = name !== 'any_value' && values instanceof TextPlaces && values.size === Number.POSITIVE_INFINITY;
+  const isCopied = name !== 'any_value' && values instanceof TextPool && values.size === Number.POSITIVE_INFINITY;
   const make = (): { readonly column: KeyColumn<Int32Array>; readonly copies: TextExtreme | undefined } => ({
-    column: states.row.table.addColumn(Int32Array, 1, NO_PLACE),
+    column: states.row.table.addColumn(Int32Array, 1, NO_ID),
     copies: isCopied
       ? new TextExtreme(values, textOrderOf(arg.type), name === 'min' ? -1 : 1, states.row.memory)
       : undefined,
@@ -58,24 +58,23 @@ export function extremeOf(states: Accumulators, name: string, arg: Expression): 
       const own = comparatorOf(arg.type);
       return arg.type.class === 'json'
         ? (a: number, b: number) => own(values.at(a), values.at(b))
-        : placeComparator(values, arg.type);
+        : idComparator(values, arg.type);
     });
     return `if (${code} >= 0 && (${best} < 0 || (${code} !== ${best} && ${compare}(${code}, ${best}) ${sign} 0))) ${best} = ${code};`;
   });
   return () => {
-    const copied =
-      copies && ({ form: { kind: 'place', values: copies }, least: NO_PLACE, greatest: copies.count } as const);
+    const copied = copies && ({ form: { kind: 'id', values: copies }, least: NO_ID, greatest: copies.count } as const);
     return { shape: { ...shapeOf(value), ...copied, nullable: true }, values: column.values };
   };
 }
 
 /** Keeps a copy of each string that was the best of its group so far, so that its block need not be read again. */
 class TextExtreme extends TextList {
-  readonly #source: TextPlaces;
+  readonly #source: TextPool;
   readonly #order: TextOrder;
   readonly #sign: number;
 
-  constructor(source: TextPlaces, order: TextOrder, sign: number, memory: MemoryTracker) {
+  constructor(source: TextPool, order: TextOrder, sign: number, memory: MemoryTracker) {
     super(order.isBinary, memory);
     this.#source = source;
     this.#order = order;
@@ -83,13 +82,13 @@ class TextExtreme extends TextList {
   }
 
   /** Returns the copy `best`, or a new copy of the source's string if that is better. */
-  better(best: number, place: number): number {
-    const run = this.#source.runOf(place);
+  better(best: number, id: number): number {
+    const run = this.#source.runOf(id);
     if (best >= 0) {
       const own = this.runOf(best);
-      if (this.#order.compare(run, place - run.first, own, best - own.first) * this.#sign <= 0) return best;
+      if (this.#order.compare(run, id - run.first, own, best - own.first) * this.#sign <= 0) return best;
     }
-    return this.append(run, place - run.first);
+    return this.append(run, id - run.first);
   }
 }
 
@@ -121,7 +120,7 @@ function wideExtreme(states: Accumulators, name: string, arg: Expression, value:
 export function bitsOf(states: Accumulators, { name, args }: AggregateDescriptor): GroupResult {
   const { writer, table, memory } = states.row;
   const operand = states.operand(args[0]!);
-  if (!('limbs' in operand)) throw new Unfit('the argument of a bit aggregate has an unsupported encoding');
+  if (!('limbs' in operand)) throw new Unsupported('the argument of a bit aggregate has an unsupported encoding');
   const wide = evaluated(writer, normalized(writer, operand, 2));
   const operator = { bit_and: '&', bit_or: '|' }[name] ?? '^';
   const update = (columns: readonly KeyColumn[]): string =>
@@ -158,7 +157,7 @@ export function percentileOf(states: Accumulators, { args }: AggregateDescriptor
   const { writer, terms, table, memory, operands, group = '0' } = states.row;
   const arg = args[0]!;
   const percent = terms.tryTerm(args[1]!)?.least ?? Number.NaN;
-  if (!(percent >= 1 && percent <= 100)) throw new Unfit('the percentage is out of range');
+  if (!(percent >= 1 && percent <= 100)) throw new Unsupported('the percentage is out of range');
   const term: Term = operands.get('percentile', [arg], () => terms.value(arg));
   const rows = states.state(
     'percentile',
@@ -169,7 +168,7 @@ export function percentileOf(states: Accumulators, { args }: AggregateDescriptor
   return (): ComputedColumn => {
     const [groups, values] = rows.columns as [Int32Array, Int32Array | Float64Array];
     const { form } = term;
-    const keys = form.kind === 'place' ? ranksOf(values, rows.count, form.values, arg.type, memory) : values;
+    const keys = form.kind === 'id' ? ranksOf(values, rows.count, form.values, arg.type, memory) : values;
     memory.consume(12 * (rows.count + table.count));
     // A counting sort brings the values of each group together.
     const ends = new Int32Array(table.count + 1);
@@ -182,9 +181,9 @@ export function percentileOf(states: Accumulators, { args }: AggregateDescriptor
       return own[Math.ceil((own.length * percent) / 100) - 1] ?? Number.NaN;
     });
     const shape = { ...shapeOf(term), nullable: true };
-    if (form.kind !== 'place') return { shape, values: found };
-    const places = new Int32Array(rows.count);
-    for (let row = 0; row < rows.count; row++) places[keys[row]!] = values[row]!;
-    return { shape, values: Int32Array.from(found, (rank) => places[rank] ?? NO_PLACE) };
+    if (form.kind !== 'id') return { shape, values: found };
+    const ids = new Int32Array(rows.count);
+    for (let row = 0; row < rows.count; row++) ids[keys[row]!] = values[row]!;
+    return { shape, values: Int32Array.from(found, (rank) => ids[rank] ?? NO_ID) };
   };
 }

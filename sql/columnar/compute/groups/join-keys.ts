@@ -3,18 +3,18 @@
 import type { Datum, FieldType, MemoryTracker } from '../../../../engine/index.ts';
 import { writeLimbs } from '../../storage/limbs.ts';
 import type { NumberForm } from '../../storage/number-form.ts';
-import { amongNumbers, boxOf, type Form, flooredInteger, NO_PLACE, type Places } from '../form.ts';
+import { amongNumbers, boxOf, type Form, flooredInteger, NO_ID, type ValuePool } from '../form.ts';
 import type { KernelWriter } from '../kernel.ts';
 import { EXACT, isNull, isSameForm, type Term, UNBOUND } from '../terms/term-code.ts';
 import { classesOf, hasClasses, type ValueClasses } from '../value-classes.ts';
 import { approximation, evaluated, LIMB, normalized, wideOfTerm } from '../wide/limb-code.ts';
-import { WidePlaces } from '../wide/wide-places.ts';
+import { WidePool } from '../wide/wide-pool.ts';
 import { KeyTable, NOT_FOUND } from './key-table.ts';
 
 /** A key that is not NULL, and equals no integer. */
 const NO_MATCH = 0.5;
 /** Nothing reads the value of a key that is a class. */
-const CLASSES: Places = { size: Number.POSITIVE_INFINITY, at: () => null };
+const CLASSES: ValuePool = { size: Number.POSITIVE_INFINITY, at: () => null };
 
 /** The hashed side decides the encoding: its own numbers if it has any, and otherwise classes of equal values. */
 export class JoinKey {
@@ -43,16 +43,16 @@ export class JoinKey {
 
   #encode(writer: KernelWriter, term: Term, isStored: boolean): Term {
     const form = this.#form ?? term.form;
-    if (form.kind !== 'place' && !hasClasses(this.#type)) return inNumberForm(writer, term, form, this.#type);
+    if (form.kind !== 'id' && !hasClasses(this.#type)) return inNumberForm(writer, term, form, this.#type);
     const code =
-      form.kind === 'place' && form.values instanceof WidePlaces
+      form.kind === 'id' && form.values instanceof WidePool
         ? this.#wideClass(writer, term, form.values, isStored)
         : this.#valueClass(writer, term, isStored);
     return {
       code,
-      form: { kind: 'place', values: CLASSES },
+      form: { kind: 'id', values: CLASSES },
       nullable: term.nullable,
-      least: NO_PLACE,
+      least: NO_ID,
       greatest: NOT_FOUND,
     };
   }
@@ -61,17 +61,17 @@ export class JoinKey {
     const { form, code } = term;
     this.#classes ??= classesOf(this.#type, this.#memory);
     const [classes, lookup] = [this.#classes, isStored ? 'class' : 'known class'] as const;
-    if (form.kind === 'place')
+    if (form.kind === 'id')
       return writer.bind(
         `${writer.constant(this, `${lookup} ${slotOf(writer, form.values)}`, () => classes.over(form.values, lookup))}.of(${code})`,
       );
     const classOf = writer.constant(this, `${lookup} ${JSON.stringify(form)}`, () =>
       classes.ofNumbers(boxOf(form), lookup),
     );
-    return writer.bind(`(${isNull(term)} ? ${NO_PLACE} : ${classOf}(${code}))`);
+    return writer.bind(`(${isNull(term)} ? ${NO_ID} : ${classOf}(${code}))`);
   }
 
-  #wideClass(writer: KernelWriter, term: Term, stored: WidePlaces, isStored: boolean): string {
+  #wideClass(writer: KernelWriter, term: Term, stored: WidePool, isStored: boolean): string {
     const count = stored.limbCount;
     const least = stored.isUnsigned ? 0 : -LIMB / 2;
     this.#wide ??= new KeyTable(count, this.#memory);
@@ -92,7 +92,7 @@ export class JoinKey {
       limbs = Array.from(scratch, (_, k) => `${writer.constant(this, 'limbs', () => scratch)}[${k}]`);
     }
     const [number, ...words] = Array.from({ length: count + 1 }, () => writer.name());
-    writer.line(`let ${number} = ${isNull(term)} ? ${NO_PLACE} : ${NOT_FOUND};`);
+    writer.line(`let ${number} = ${isNull(term)} ? ${NO_ID} : ${NOT_FOUND};`);
     writer.line(
       `if (${number} >= 0 && ${fits}) { const ${words.map((word, k) => `${word} = ${limbs[k]} | 0`).join(', ')};`,
     );
@@ -102,8 +102,8 @@ export class JoinKey {
 }
 
 /** Returns a text that identifies a form or a list within the pipeline. */
-function slotOf(writer: KernelWriter, owner: Form | Places): string {
-  if ('kind' in owner) return owner.kind === 'place' ? slotOf(writer, owner.values) : JSON.stringify(owner);
+function slotOf(writer: KernelWriter, owner: Form | ValuePool): string {
+  if ('kind' in owner) return owner.kind === 'id' ? slotOf(writer, owner.values) : JSON.stringify(owner);
   return `${writer.state.slot(owner, 'identity', () => undefined)}`;
 }
 
@@ -111,7 +111,7 @@ function slotOf(writer: KernelWriter, owner: Form | Places): string {
 function limbWriter(
   box: (number: number) => Datum,
   type: FieldType,
-  stored: WidePlaces,
+  stored: WidePool,
   limbs: Int32Array,
 ): (number: number) => boolean {
   const bits = 32 * stored.limbCount;
@@ -125,7 +125,7 @@ function limbWriter(
 /** Converts a key to the numbers of the hashed side. */
 function inNumberForm(writer: KernelWriter, term: Term, form: NumberForm, type: FieldType): Term {
   const own = term.form;
-  if (isSameForm(own, form) || (own.kind !== 'place' && term.least > term.greatest)) return { ...term, form };
+  if (isSameForm(own, form) || (own.kind !== 'id' && term.least > term.greatest)) return { ...term, form };
   const converted = (code: string): Term => ({
     code: writer.bind(`(${isNull(term)} ? NaN : ${code})`),
     form,

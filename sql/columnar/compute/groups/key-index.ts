@@ -24,7 +24,7 @@ export class KeyIndex {
     | {
         readonly table: KeyTable;
         readonly keys: readonly KeyWords[];
-        readonly places: readonly (KeyColumn<Int32Array> | undefined)[];
+        readonly ids: readonly (KeyColumn<Int32Array> | undefined)[];
       }
     | undefined;
 
@@ -44,25 +44,23 @@ export class KeyIndex {
     const keys = values.map((value, k) => this.#encoders[k]!.encode(writer, value));
     if (this.#found === undefined) {
       const table = new KeyTable(keys.flatMap(({ words }) => words).length, this.#memory);
-      const places = keys.map(({ place }) =>
-        isDecoded && place !== undefined ? table.addColumn(Int32Array) : undefined,
-      );
-      this.#found = { table, keys, places };
+      const ids = keys.map(({ id }) => (isDecoded && id !== undefined ? table.addColumn(Int32Array) : undefined));
+      this.#found = { table, keys, ids };
     }
     return keys;
   }
 
   /** Returns statements that declare the variable `number` with the number of the keys, and run `whenNew` if they are new. */
   lookup(writer: KernelWriter, keys: readonly KeyWords[], number: string, whenNew = ''): string {
-    const { table, places } = this.#found!;
-    const stores = places.flatMap((column, k) =>
-      column === undefined ? [] : [`${table.arrayIn(writer, column)}[${number}] = ${keys[k]!.place};`],
+    const { table, ids } = this.#found!;
+    const stores = ids.flatMap((column, k) =>
+      column === undefined ? [] : [`${table.arrayIn(writer, column)}[${number}] = ${keys[k]!.id};`],
     );
     const added = `${stores.join(' ')} ${whenNew}`;
     const codes = keys.flatMap(({ words }) => words);
     const words = codes.map(() => writer.name());
     const setup = `${keys.map((key) => key.setup ?? '').join(' ')} const ${words.map((word, k) => `${word} = ${codes[k]}`).join(', ')};`;
-    const hasClasses = keys.some(({ place }) => place !== undefined);
+    const hasClasses = keys.some(({ id }) => id !== undefined);
     const size = keys.reduce((product, { domain }) => product * (domain?.size ?? Number.POSITIVE_INFINITY), 1);
     const most = Math.min(
       hasClasses ? MAX_CACHED_COMBINATIONS : MAX_COMBINATIONS,
@@ -72,7 +70,7 @@ export class KeyIndex {
     const [only, ...others] = keys.filter(({ domain }) => domain?.size !== 1);
     let search: string;
     if (isDirect && !hasClasses) search = `${table.addition(writer, number, words)} ${added}`;
-    else if (only?.place !== undefined && others.length === 0) {
+    else if (only?.id !== undefined && others.length === 0) {
       const word = words[keys.slice(0, keys.indexOf(only)).flatMap((key) => key.words).length];
       const find = `${number} = ${writer.constant(table, 'table', () => table)}.denseNumber(${word});`;
       search = `${find} if (${number} < 0) { ${table.addition(writer, number, words, `addDense(${word})`)} ${added} }`;
@@ -87,14 +85,14 @@ export class KeyIndex {
 
   /** Returns the values of each key column, by number. No lookup may follow. */
   decode(): readonly ComputedColumn[] {
-    const { table, keys, places } = this.#found!;
+    const { table, keys, ids } = this.#found!;
     table.releaseIndex();
     let next = 0;
     return keys.map((key, k) => {
       const offset = next;
       next += key.words.length;
       const { values: words, width: stride } = table.words;
-      return key.decode({ words, stride, offset, count: table.count, places: places[k]?.values });
+      return key.decode({ words, stride, offset, count: table.count, ids: ids[k]?.values });
     });
   }
 }

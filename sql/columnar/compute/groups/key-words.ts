@@ -1,7 +1,7 @@
 /** Encodes the values of a group key as 32-bit words that are equal exactly if the values are, and decodes them again. */
 
 import type { FieldType, MemoryTracker } from '../../../../engine/index.ts';
-import { NO_PLACE } from '../form.ts';
+import { NO_ID } from '../form.ts';
 import type { KernelWriter } from '../kernel.ts';
 import { isNarrow, shapeOf } from '../number-rows.ts';
 import type { ComputedColumn } from '../pipeline/buffers.ts';
@@ -9,7 +9,7 @@ import { domainOf, isNull, magnitudeOf, rangeOf, type Term } from '../terms/term
 import { classesOf, TextClasses, type ValueClasses } from '../value-classes.ts';
 import { evaluated, LIMB, normalized, shapeOfWide, type Wide, wideOfTerm } from '../wide/limb-code.ts';
 import { MAX_DIVIDEND } from '../wide/long-division.ts';
-import { WidePlaces, type WideShape } from '../wide/wide-places.ts';
+import { WidePool, type WideShape } from '../wide/wide-pool.ts';
 
 /** The words of one key column, for all groups. Word k of group g is `words[g * stride + offset + k]`. */
 export interface StoredWords {
@@ -17,8 +17,8 @@ export interface StoredWords {
   readonly stride: number;
   readonly offset: number;
   readonly count: number;
-  /** For a key that has `place`, that of each group's first row. */
-  readonly places: Int32Array | undefined;
+  /** For a key that has `id`, that of each group's first row. */
+  readonly ids: Int32Array | undefined;
 }
 
 export interface KeyWords {
@@ -27,8 +27,8 @@ export interface KeyWords {
   readonly words: readonly string[];
   /** Code for a small index, if the key has few possible values. */
   readonly domain?: { readonly index: string; readonly size: number } | undefined;
-  /** For a key whose word is a class, code for the place of the row's own value. Classes are numbered densely. */
-  readonly place?: string;
+  /** For a key whose word is a class, code for the id of the row's own value. Classes are numbered densely. */
+  readonly id?: string;
   decode(stored: StoredWords): ComputedColumn;
 }
 
@@ -52,8 +52,8 @@ export class KeyEncoder {
   encode(writer: KernelWriter, key: Term | Wide): KeyWords {
     if ('limbs' in key) return this.#wide(writer, key);
     const { form } = key;
-    if (form.kind !== 'place') return this.#number(writer, key);
-    if (form.values instanceof WidePlaces) return this.#wide(writer, wideOfTerm(writer, key)!);
+    if (form.kind !== 'id') return this.#number(writer, key);
+    if (form.values instanceof WidePool) return this.#wide(writer, wideOfTerm(writer, key)!);
     this.#classes ??= classesOf(this.#type, this.#memory);
     const classes = this.#classes;
     // The strings of a block are copied, so that the result need not read the block again.
@@ -65,24 +65,24 @@ export class KeyEncoder {
       return {
         words: [found],
         domain,
-        place: key.code,
-        decode: ({ places }) => ({ shape: shapeOf(key), values: places! }),
+        id: key.code,
+        decode: ({ ids }) => ({ shape: shapeOf(key), values: ids! }),
       };
     }
     const copy = writer.name();
     return {
       setup: `const ${copy} = ${found};`,
       words: [`${writer.constant(this, 'copies', () => classes)}.classOf(${copy})`],
-      place: copy,
-      decode: ({ places }) => {
+      id: copy,
+      decode: ({ ids }) => {
         classes.releaseIndex();
         const shape = {
-          form: { kind: 'place', values: classes },
+          form: { kind: 'id', values: classes },
           nullable: key.nullable,
-          least: NO_PLACE,
+          least: NO_ID,
           greatest: classes.count,
         } as const;
-        return { shape, values: places! };
+        return { shape, values: ids! };
       },
     };
   }
@@ -157,14 +157,14 @@ export class KeyEncoder {
       decode: (stored) => {
         const { count, stride, offset } = stored;
         this.#memory.consume(4 * count);
-        const places = new Int32Array(count);
+        const ids = new Int32Array(count);
         for (let group = 0; group < count; group++) {
-          places[group] = nullable && stored.words[group * stride + offset + words.length] === 1 ? NO_PLACE : group;
+          ids[group] = nullable && stored.words[group * stride + offset + words.length] === 1 ? NO_ID : group;
         }
         const values = new WideKeys(shapeOfWide(wide), stored);
         return {
-          shape: { form: { kind: 'place', values }, nullable, least: NO_PLACE, greatest: count },
-          values: places,
+          shape: { form: { kind: 'id', values }, nullable, least: NO_ID, greatest: count },
+          values: ids,
         };
       },
     };
@@ -181,8 +181,8 @@ function integerAt(words: Int32Array, at: number): number {
   return words[at + 1] === NULL_HIGH ? Number.NaN : words[at + 1]! * LIMB + (words[at]! >>> 0);
 }
 
-/** The wide keys of a hash table, which are read where they are. A place is the number of a group. */
-class WideKeys extends WidePlaces {
+/** The wide keys of a hash table, which are read where they are. An id is the number of a group. */
+class WideKeys extends WidePool {
   readonly #stored: StoredWords;
 
   constructor(shape: WideShape, stored: StoredWords) {
@@ -190,8 +190,8 @@ class WideKeys extends WidePlaces {
     this.#stored = stored;
   }
 
-  limb(place: number, k: number): number {
+  limb(id: number, k: number): number {
     const { words, stride, offset } = this.#stored;
-    return place < 0 ? 0 : words[place * stride + offset + k]!;
+    return id < 0 ? 0 : words[id * stride + offset + k]!;
   }
 }

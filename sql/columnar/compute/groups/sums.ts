@@ -2,7 +2,7 @@
 
 import type { AggregateDescriptor, Expression } from '../../../../engine/index.ts';
 import { isFixed } from '../fixed.ts';
-import { Unfit } from '../form.ts';
+import { Unsupported } from '../form.ts';
 import type { ComputedColumn } from '../pipeline/buffers.ts';
 import { INT, isSameForm, REAL, type Term, UNBOUND } from '../terms/term-code.ts';
 import { evaluated, sizeOf, withSmallLimbs } from '../wide/limb-code.ts';
@@ -92,7 +92,7 @@ function exactSumOf(states: Accumulators, arg: Expression, counts: KeyColumn | u
   const { writer, table, memory, group = '0' } = states.row;
   const { base, offset } = (counts && offsetOf(states, arg)) ?? { base: arg, offset: 0 };
   const operand = states.operand(base);
-  if (!('limbs' in operand)) throw new Unfit('the SUM argument has an unsupported encoding');
+  if (!('limbs' in operand)) throw new Unsupported('the SUM argument has an unsupported encoding');
   const wide = states.row.operands.get('summed', [base], () =>
     evaluated(writer, withSmallLimbs(writer, operand, MAX_ADDED)),
   );
@@ -125,7 +125,7 @@ function exactSumOf(states: Accumulators, arg: Expression, counts: KeyColumn | u
     }
     markEmpty(limbs[0]!, counts, count);
     const column = exactColumn({ count, form, limbs, carries }, memory);
-    if (column.magnitude > MAX_MAGNITUDE) throw new Unfit('a DECIMAL may be out of range');
+    if (column.magnitude > MAX_MAGNITUDE) throw new Unsupported('a DECIMAL may be out of range');
     return column;
   };
 }
@@ -138,7 +138,8 @@ function markEmpty(sums: Float64Array, counts: KeyColumn | undefined, count: num
 
 function realOperand(states: Accumulators, arg: Expression): Term {
   const term = states.operand(arg);
-  if ('limbs' in term || term.form.kind === 'place') throw new Unfit('the DOUBLE argument has an unsupported encoding');
+  if ('limbs' in term || term.form.kind === 'id')
+    throw new Unsupported('the DOUBLE argument has an unsupported encoding');
   return term;
 }
 
@@ -157,7 +158,8 @@ function realSumOf(states: Accumulators, arg: Expression, counts: KeyColumn | un
   return () => {
     const { count } = states.row.table;
     for (let group = 0; group < count; group++) {
-      if (!Number.isFinite(sums.values[group]) && counts?.values[group] !== 0) throw new Unfit('a DOUBLE out of range');
+      if (!Number.isFinite(sums.values[group]) && counts?.values[group] !== 0)
+        throw new Unsupported('a DOUBLE out of range');
     }
     markEmpty(sums.values, counts, count);
     return realColumn(sums.values);
@@ -187,7 +189,7 @@ export function varianceOf(states: Accumulators, { name, args }: AggregateDescri
     const values = new Float64Array(table.count);
     for (let group = 0; group < table.count; group++) {
       const degrees = counts.values[group]! - (name.endsWith('_samp') ? 1 : 0);
-      if (!Number.isFinite(squares.values[group])) throw new Unfit('a DOUBLE out of range');
+      if (!Number.isFinite(squares.values[group])) throw new Unsupported('a DOUBLE out of range');
       const variance = degrees <= 0 ? Number.NaN : squares.values[group]! / degrees;
       values[group] = name.startsWith('stddev') ? Math.sqrt(variance) : variance;
     }

@@ -18,7 +18,7 @@ import {
 import type { OperatorWatch } from '../../../execution/executor/instrumented-operator.ts';
 import type { PhysicalPlan, PhysicalScan } from '../../../planning/plan/physical-plan.ts';
 import type { TableView } from '../../storage/table-view.ts';
-import { Unfit } from '../form.ts';
+import { Unsupported } from '../form.ts';
 import type { SpillTarget } from '../spill/spilled-rows.ts';
 import { HeldMemory, isOutOfMemory } from './held-memory.ts';
 
@@ -56,7 +56,7 @@ const MAX_HELD_WARNINGS = 65_535;
 
 /** Returns why ordinary operators should take over after this error, or undefined if it ends the statement. */
 export function fallbackReasonOf(error: unknown): string | undefined {
-  if (error instanceof Unfit) return error.message;
+  if (error instanceof Unsupported) return error.message;
   return isOutOfMemory(error) ? 'the memory quota was reached' : undefined;
 }
 

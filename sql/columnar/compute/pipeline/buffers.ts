@@ -3,7 +3,7 @@
 import { boundsIn, type ColumnShape, type NumberColumn } from '../number-rows.ts';
 import { type ComputedRows, RowsSource, type Source } from '../source.ts';
 import type { Stream } from '../stream.ts';
-import { atTheirPlaces } from '../wanted-columns.ts';
+import { atTheirPositions } from '../wanted-columns.ts';
 
 export interface ComputedColumn {
   readonly shape: ColumnShape;
@@ -20,7 +20,7 @@ export function rowsOfColumns(columns: readonly ComputedColumn[], count: number)
 
 /** Narrows a column's shape to its actual values, which lets later loops compute more on numbers. */
 export function withActualBounds({ shape, values }: ComputedColumn, count: number): ComputedColumn {
-  if (shape.form.kind === 'place') return { shape, values };
+  if (shape.form.kind === 'id') return { shape, values };
   const { least, greatest, hasNull } = boundsIn(values, count);
   if (least > greatest) return { shape: { ...shape, nullable: true, least: 0, greatest: 0 }, values };
   return { shape: { ...shape, nullable: hasNull, least, greatest }, values };
@@ -50,5 +50,5 @@ export function storedStream(rows: ComputedRows, storage: Storage): Stream {
 
 /** Returns the stream of the output columns among those of the source. */
 export function outputOf(source: Source, { skipped, wanted, width }: Storage): Stream {
-  return { source, steps: [(_, columns, next) => next(atTheirPlaces(columns.slice(skipped), wanted, width))] };
+  return { source, steps: [(_, columns, next) => next(atTheirPositions(columns.slice(skipped), wanted, width))] };
 }

@@ -38,7 +38,7 @@ export interface Demand {
   /** The consumer wants nothing but these minimums and maximums. Only a scan uses them. */
   readonly extremes?: readonly Extreme[] | undefined;
   /** The values are final output, which no later step computes with. */
-  readonly isAnswer?: boolean | undefined;
+  readonly isOutput?: boolean | undefined;
   /** The consumer sorts the rows, so the stream may leave a sort of its own to it (`Stream.pendingOrder`). */
   readonly isSortedAgain?: boolean | undefined;
 }

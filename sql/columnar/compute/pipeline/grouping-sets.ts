@@ -14,10 +14,10 @@ import {
   withNullable,
 } from '../../../../engine/index.ts';
 import { columnOf } from '../../plan-properties.ts';
-import { NO_PLACE, Unfit } from '../form.ts';
+import { NO_ID, Unsupported } from '../form.ts';
 import { averagesOf } from '../groups/exact-results.ts';
 import type { ColumnShape } from '../number-rows.ts';
-import { RankedPlaces } from '../sort/place-order.ts';
+import { RankedPool } from '../sort/id-order.ts';
 import type { ComputedRows } from '../source.ts';
 import { NO_ROWS, newScope, type Stream, streamOf, withStep } from '../stream.ts';
 import { NULL_TERM, type Term, TermWriter } from '../term.ts';
@@ -48,7 +48,7 @@ export async function expandStream(builder: PipelineBuilder, plan: PlanOf<'expan
     writer.block(`for (let ${level} = 0; ${level} < ${sets.length}; ${level}++)`);
     const masked = keys.map((key, k): Term => {
       const isIn = writer.constant(scope, `sets ${k}`, () => Uint8Array.from(sets, (set) => (set.includes(k) ? 1 : 0)));
-      const missing = key.form.kind === 'place' ? NO_PLACE : 'NaN';
+      const missing = key.form.kind === 'id' ? NO_ID : 'NaN';
       return { ...key, nullable: true, code: writer.bind(`(${isIn}[${level}] === 1 ? ${key.code} : ${missing})`) };
     });
     const all = [...masked, { ...levelShape(plan), code: level }];
@@ -153,18 +153,18 @@ export async function groupingSetsStream(
 /** Returns a column in which equal values have the same number. */
 function canonical(column: ComputedColumn, count: number, type: FieldType, memory: MemoryTracker): ComputedColumn {
   const { shape, values } = column;
-  if (shape.form.kind !== 'place') return withActualBounds(column, count);
+  if (shape.form.kind !== 'id') return withActualBounds(column, count);
   const ranks = ranksOf(values, count, shape.form.values, type, memory);
-  const ranked = new RankedPlaces(shape.form.values, values, ranks, type);
+  const ranked = new RankedPool(shape.form.values, values, ranks, type);
   // A group must show a string of its own, not an equal one from another group.
   if (type.class === 'string' && ranks.some((rank, row) => rank >= 0 && !ranked.isRepresentative(values[row]!, rank))) {
-    throw new Unfit('a grouping key has several spellings');
+    throw new Unsupported('a grouping key has several spellings');
   }
-  const form = { kind: 'place', values: ranked } as const;
-  return { shape: { form, nullable: true, least: NO_PLACE, greatest: ranked.size }, values: ranks };
+  const form = { kind: 'id', values: ranked } as const;
+  return { shape: { form, nullable: true, least: NO_ID, greatest: ranked.size }, values: ranks };
 }
 
-/** Merges the groups of a finer set. Canonical places are grouped as plain integers. */
+/** Merges the groups of a finer set. Canonical ids are grouped as plain integers. */
 async function merged(
   builder: PipelineBuilder,
   finer: Level,
@@ -175,12 +175,12 @@ async function merged(
   const keys = set.map((k) => finer.keys.get(k)!);
   const numbers = keys.map(
     ({ shape, values }): ComputedColumn =>
-      shape.form.kind === 'place'
+      shape.form.kind === 'id'
         ? { shape: { ...shape, form: { kind: 'int' }, nullable: false }, values }
         : { shape, values },
   );
   const groupBy = keys.map(({ shape }, k) =>
-    columnExpression(shape.form.kind === 'place' ? NUMBER : expand.groups[set[k]!]!.type, k),
+    columnExpression(shape.form.kind === 'id' ? NUMBER : expand.groups[set[k]!]!.type, k),
   );
   const aggregates = partials.map((partial, p) => ({
     ...partial,

@@ -2,7 +2,7 @@
 
 import { assert, defined } from '../../../../base/index.ts';
 import type { Batch, Datum, FieldType, MemoryTracker, Operator } from '../../../../engine/index.ts';
-import { boxOf, type Form, formOf, hasEncoding, NO_PLACE, unboxTo, ValueList } from '../form.ts';
+import { boxOf, type Form, formOf, hasEncoding, NO_ID, unboxTo, ValueList } from '../form.ts';
 import { type ColumnShape, type NumberColumn, NumberRows } from '../number-rows.ts';
 import type { ComputedRows } from '../source.ts';
 import type { Pacing } from '../stream.ts';
@@ -38,7 +38,7 @@ export async function encodeRows(source: Operator, memory: MemoryTracker, { paus
   return { count: rows.count, shapes, columns };
 }
 
-/** Converts the first `count` numbers of a column to places in a new list, and returns the encoder for that list. */
+/** Converts the first `count` numbers of a column to ids in a new list, and returns the encoder for that list. */
 function toList(
   shape: { form: Form; least: number; greatest: number },
   column: NumberColumn,
@@ -47,13 +47,13 @@ function toList(
 ): (value: Datum) => number {
   const box = boxOf(shape.form);
   Object.assign(shape, {
-    form: { kind: 'place', values: new ValueList(false, memory) },
-    least: NO_PLACE,
+    form: { kind: 'id', values: new ValueList(false, memory) },
+    least: NO_ID,
     greatest: count,
   });
-  const placeOf = unboxTo(shape.form);
-  for (let row = 0; row < count; row++) column[row] = placeOf(box(column[row]!));
-  return placeOf;
+  const idOf = unboxTo(shape.form);
+  for (let row = 0; row < count; row++) column[row] = idOf(box(column[row]!));
+  return idOf;
 }
 
 /** Decodes the rows as batches of at most `batchRows` rows. */

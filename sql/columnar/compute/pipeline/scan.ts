@@ -127,5 +127,5 @@ export async function projectStream(
   const column = demand.cutoff && columnOf(expressions[demand.cutoff.column]);
   const cutoff = column === undefined ? undefined : cutoffPast({ ...demand.cutoff!, column }, expressions, evaluation);
   const input = await builder.stream(plan.child, { wanted, filters, cutoff, isSortedAgain: demand.isSortedAgain });
-  return withStep(input, projectStep(expressions, evaluation, demand.isAnswer));
+  return withStep(input, projectStep(expressions, evaluation, demand.isOutput));
 }

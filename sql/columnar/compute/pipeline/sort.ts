@@ -150,7 +150,7 @@ export async function limitStream(builder: PipelineBuilder, plan: PlanOf<'limit'
   const isDone = (): boolean => (buffer.rows?.count ?? 0) >= count + offset;
   if (count > 0)
     await builder.within(async (inner) =>
-      inner.drain(await inner.stream(plan.child, { wanted, isAnswer: demand.isAnswer }), sink, isDone),
+      inner.drain(await inner.stream(plan.child, { wanted, isOutput: demand.isOutput }), sink, isDone),
     );
   const { rows } = buffer;
   if (plan.found !== undefined) context.statement.noteFoundRows(Math.min(rows?.count ?? 0, count + offset));

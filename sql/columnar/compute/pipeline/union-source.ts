@@ -3,7 +3,7 @@
  * in the common sink. The sink needs the same shapes from every loop, so the branches convert their columns to them.
  */
 
-import { boxOf, type Form, NO_PLACE, type Places, Unfit, ValueList } from '../form.ts';
+import { boxOf, type Form, NO_ID, Unsupported, ValueList, type ValuePool } from '../form.ts';
 import { KernelWriter } from '../kernel.ts';
 import type { ColumnShape } from '../number-rows.ts';
 import type { Chunk, Source } from '../source.ts';
@@ -18,7 +18,7 @@ interface CommonColumn {
   convert(writer: KernelWriter, term: Term, branch: number): string;
 }
 
-const MAX_PLACE = 2 ** 31 - 1;
+const MAX_ID = 2 ** 31 - 1;
 const NO_TEXTS: TextRange = { texts: new TextConstant(''), extent: 0 };
 
 export function unionOf(branches: readonly Stream[], wanted: ReadonlySet<number>): Stream {
@@ -69,7 +69,7 @@ class UnionSource implements Source {
       let term: Term | undefined;
       return () => {
         const target = common.get(c);
-        if (target === undefined) throw new Unfit('the column was pruned from the union');
+        if (target === undefined) throw new Unsupported('the column was pruned from the union');
         term ??= { ...target.shape, code: writer.bind(target.convert(writer, column(), branch)) };
         return term;
       };
@@ -88,11 +88,11 @@ class UnionSource implements Source {
 }
 
 function isOnlyNull({ form, least, greatest }: ColumnShape): boolean {
-  return form.kind !== 'place' && least > greatest;
+  return form.kind !== 'id' && least > greatest;
 }
 
 function isSameEncoding(one: Form, other: Form): boolean {
-  return one.kind === 'place' && other.kind === 'place' ? one.values === other.values : isSameForm(one, other);
+  return one.kind === 'id' && other.kind === 'id' ? one.values === other.values : isSameForm(one, other);
 }
 
 function commonColumn(shapes: readonly ColumnShape[]): CommonColumn {
@@ -104,7 +104,7 @@ function commonColumn(shapes: readonly ColumnShape[]): CommonColumn {
     const greatest = Math.max(
       ...present.map(({ greatest }) => (Number.isNaN(greatest) ? Number.POSITIVE_INFINITY : greatest)),
     );
-    const missing = form.kind === 'place' ? `${NO_PLACE}` : 'NaN';
+    const missing = form.kind === 'id' ? `${NO_ID}` : 'NaN';
     return {
       shape: { form, nullable, least, greatest },
       convert: (_, { code }, branch) => (isOnlyNull(shapes[branch]!) ? missing : code),
@@ -113,59 +113,59 @@ function commonColumn(shapes: readonly ColumnShape[]): CommonColumn {
   return joinedTexts(shapes, nullable) ?? concatenated(shapes, nullable);
 }
 
-/** Gives the strings of each branch a range of the common places, so that later steps can still read their bytes. */
+/** Gives the strings of each branch a range of the common ids, so that later steps can still read their bytes. */
 function joinedTexts(shapes: readonly ColumnShape[], nullable: boolean): CommonColumn | undefined {
   const ranges = shapes.flatMap((shape) => (isOnlyNull(shape) ? NO_TEXTS : (textRangeOf(shape) ?? [])));
-  if (ranges.length < shapes.length || !(sum(ranges.map(({ extent }) => extent)) < MAX_PLACE)) return undefined;
+  if (ranges.length < shapes.length || !(sum(ranges.map(({ extent }) => extent)) < MAX_ID)) return undefined;
   const values = new JoinedTexts(ranges);
   return {
-    shape: { form: { kind: 'place', values }, nullable, least: NO_PLACE, greatest: values.starts.at(-1)! },
+    shape: { form: { kind: 'id', values }, nullable, least: NO_ID, greatest: values.starts.at(-1)! },
     convert: (writer, { code }, branch) => {
-      if (isOnlyNull(shapes[branch]!)) return `${NO_PLACE}`;
-      return `(${code} < 0 ? ${NO_PLACE} : ${code} + ${writer.constant(values, `start ${branch}`, () => values.starts[branch])})`;
+      if (isOnlyNull(shapes[branch]!)) return `${NO_ID}`;
+      return `(${code} < 0 ? ${NO_ID} : ${code} + ${writer.constant(values, `start ${branch}`, () => values.starts[branch])})`;
     },
   };
 }
 
-/** Gives each branch a range of the common places. Numbers are first added to a list. */
+/** Gives each branch a range of the common ids. Numbers are first added to a list. */
 function concatenated(shapes: readonly ColumnShape[], nullable: boolean): CommonColumn {
-  const lists = shapes.map((shape): Places => {
-    if (shape.form.kind === 'place') return shape.form.values;
+  const lists = shapes.map((shape): ValuePool => {
+    if (shape.form.kind === 'id') return shape.form.values;
     return isOnlyNull(shape) ? { size: 0, at: () => null } : new ValueList();
   });
   const sizes = lists.map(({ size }) => size);
   const bounded = sizes.filter(Number.isFinite);
-  const share = Math.floor((MAX_PLACE - sum(bounded)) / (sizes.length - bounded.length));
+  const share = Math.floor((MAX_ID - sum(bounded)) / (sizes.length - bounded.length));
   const extents = sizes.map((size) => (Number.isFinite(size) ? size : share));
   const starts = extents.map((_, branch) => sum(extents.slice(0, branch)));
-  const values: Places = {
+  const values: ValuePool = {
     size: sum(sizes),
     hasManyBlocks: lists.some(({ hasManyBlocks }) => hasManyBlocks === true),
-    at: (place) => {
+    at: (id) => {
       let branch = starts.length - 1;
-      while (starts[branch]! > place) branch--;
-      return lists[branch]!.at(place - starts[branch]!);
+      while (starts[branch]! > id) branch--;
+      return lists[branch]!.at(id - starts[branch]!);
     },
   };
   return {
-    shape: { form: { kind: 'place', values }, nullable, least: NO_PLACE, greatest: sum(extents) },
+    shape: { form: { kind: 'id', values }, nullable, least: NO_ID, greatest: sum(extents) },
     convert: (writer, term, branch) => {
-      if (isOnlyNull(shapes[branch]!)) return `${NO_PLACE}`;
+      if (isOnlyNull(shapes[branch]!)) return `${NO_ID}`;
       let { code } = term;
-      if (term.form.kind !== 'place') {
+      if (term.form.kind !== 'id') {
         const [list, box] = [lists[branch] as ValueList, boxOf(term.form)];
-        writer.state.mayBeUnfit = true;
+        writer.state.mayFallBack = true;
         code = `${writer.constant(list, 'add', () => (number: number) => list.add(box(number)))}(${code})`;
       } else if (!Number.isFinite(sizes[branch]) && !(term.greatest < share)) {
         code = `(${code} < ${share} ? ${code} : ${writer.constant(tooMany, 'too many', () => tooMany)}())`;
       }
-      return `(${isNull(term)} ? ${NO_PLACE} : ${code} + ${writer.constant(values, `start ${branch}`, () => starts[branch])})`;
+      return `(${isNull(term)} ? ${NO_ID} : ${code} + ${writer.constant(values, `start ${branch}`, () => starts[branch])})`;
     },
   };
 }
 
 function tooMany(): never {
-  throw new Unfit('a branch of the union has too many values');
+  throw new Unsupported('a branch of the union has too many values');
 }
 
 function sum(numbers: readonly number[]): number {

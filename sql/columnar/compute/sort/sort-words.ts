@@ -3,8 +3,8 @@
 import type { FieldType, MemoryTracker } from '../../../../engine/index.ts';
 import type { Form } from '../form.ts';
 import { boundsIn, type NumberColumn } from '../number-rows.ts';
-import { WidePlaces } from '../wide/wide-places.ts';
-import { ranksIn } from './place-order.ts';
+import { WidePool } from '../wide/wide-pool.ts';
+import { ranksIn } from './id-order.ts';
 
 export interface SortKey {
   readonly type: FieldType;
@@ -30,12 +30,12 @@ export function wordsOf(column: SortColumn, count: number, memory: MemoryTracker
 /** Returns true only if the first `count` values are numbers in the key's order. */
 export function isInOrder({ form, values, descending }: SortColumn, count: number): boolean {
   const sign = descending ? -1 : 1;
-  if (form.kind !== 'place') {
+  if (form.kind !== 'id') {
     for (let row = 1; row < count; row++) if (!(sign * values[row - 1]! <= sign * values[row]!)) return false;
     return true;
   }
   const wide = form.values;
-  if (!(wide instanceof WidePlaces) || values[0]! < 0) return false;
+  if (!(wide instanceof WidePool) || values[0]! < 0) return false;
   for (let row = 1; row < count; row++) {
     if (values[row]! < 0 || sign * wide.compare(values[row - 1]!, values[row]!) > 0) return false;
   }
@@ -52,13 +52,13 @@ function ascendingWords(
   count: number,
   memory: MemoryTracker,
 ): readonly WordReader[] {
-  if (form.kind === 'place') {
-    if (form.values instanceof WidePlaces) return limbWords(form.values, values, count);
+  if (form.kind === 'id') {
+    if (form.values instanceof WidePool) return limbWords(form.values, values, count);
     return [
       (rows) => {
-        const places = new Int32Array(rows.length);
-        for (let i = 0; i < rows.length; i++) places[i] = values[rows[i]!]!;
-        const ranks = ranksIn(form.values, places, type, memory);
+        const ids = new Int32Array(rows.length);
+        for (let i = 0; i < rows.length; i++) ids[i] = values[rows[i]!]!;
+        const ranks = ranksIn(form.values, ids, type, memory);
         const words = new Uint32Array(rows.length);
         for (let i = 0; i < words.length; i++) words[i] = ranks[i]! + 1;
         return words;
@@ -77,23 +77,23 @@ function ascendingWords(
   return [(rows) => offsetWords(values, rows, least, 1 / unit), (rows) => offsetWords(values, rows, least, 1)];
 }
 
-function limbWords(wide: WidePlaces, places: NumberColumn, count: number): readonly WordReader[] {
-  const placesOf = (rows: Int32Array): Int32Array => {
+function limbWords(wide: WidePool, ids: NumberColumn, count: number): readonly WordReader[] {
+  const idsOf = (rows: Int32Array): Int32Array => {
     const found = new Int32Array(rows.length);
-    for (let i = 0; i < rows.length; i++) found[i] = places[rows[i]!]!;
+    for (let i = 0; i < rows.length; i++) found[i] = ids[rows[i]!]!;
     return found;
   };
   const limbs = Array.from(
     { length: wide.limbCount },
     (_, n): WordReader =>
       (rows) => {
-        const words = new Uint32Array(wide.limbsAt(placesOf(rows), wide.limbCount - 1 - n).buffer);
+        const words = new Uint32Array(wide.limbsAt(idsOf(rows), wide.limbCount - 1 - n).buffer);
         if (n === 0 && !wide.isUnsigned) for (let i = 0; i < words.length; i++) words[i]! ^= 1 << 31;
         return words;
       },
   );
-  const presence: WordReader = (rows) => Uint32Array.from(placesOf(rows), (place) => (place < 0 ? 0 : 1));
-  return boundsIn(places, count).least < 0 ? [presence, ...limbs] : limbs;
+  const presence: WordReader = (rows) => Uint32Array.from(idsOf(rows), (id) => (id < 0 ? 0 : 1));
+  return boundsIn(ids, count).least < 0 ? [presence, ...limbs] : limbs;
 }
 
 /** The store truncates each number to its low 32 bits, and turns NaN into 0. */

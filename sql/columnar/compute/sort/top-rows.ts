@@ -7,7 +7,7 @@ import type { MemoryTracker } from '../../../../engine/index.ts';
 import type { KernelWriter } from '../kernel.ts';
 import { type ColumnShape, NumberRows } from '../number-rows.ts';
 import type { Term } from '../term.ts';
-import { nullsFirstOrder } from './place-order.ts';
+import { nullsFirstOrder } from './id-order.ts';
 import { orderNow } from './row-order.ts';
 import type { SortColumn, SortKey } from './sort-words.ts';
 
@@ -23,7 +23,7 @@ export class Threshold {
   readonly keys: readonly SortKey[];
   /** The keys of the last row that is needed, with −Infinity for NaN. They are followed by 1 once there is such a row. */
   readonly numbers: Float64Array;
-  /** The first of these keys, unless it is a place. */
+  /** The first of these keys, unless it is an id. */
   first: number | undefined;
 
   constructor(keys: readonly SortKey[]) {
@@ -41,7 +41,7 @@ export class Threshold {
       this.numbers[k] = Number.isNaN(number) ? Number.NEGATIVE_INFINITY : number;
     }
     this.numbers[this.keys.length] = 1;
-    if (rows.shapes[0]!.form.kind !== 'place') this.first = this.numbers[0];
+    if (rows.shapes[0]!.form.kind !== 'id') this.first = this.numbers[0];
   }
 
   /** Generates the code that skips a row. On a tie, the earlier row wins. */
@@ -51,7 +51,7 @@ export class Threshold {
     for (const [k, { form, code, nullable }] of terms.entries()) {
       const { type, descending } = this.keys[k]!;
       let [own, last] = [nullable ? `(${code} === ${code} ? ${code} : -Infinity)` : code, `${numbers}[${k}]`];
-      if (form.kind === 'place') {
+      if (form.kind === 'id') {
         const compare = writer.constant(this, `order ${k}`, () => nullsFirstOrder(form.values, type));
         [own, last] = [`${compare}(${code}, ${last} | 0)`, '0'];
       }

@@ -5,8 +5,8 @@ import type { Form } from '../form.ts';
 import { bitsOf } from '../key-hash.ts';
 import type { NumberColumn } from '../number-rows.ts';
 import { TextHasher, textOrderOf } from '../text/text-order.ts';
-import { TextCursor } from '../text/text-places.ts';
-import { WidePlaces } from '../wide/wide-places.ts';
+import { TextCursor } from '../text/text-pool.ts';
+import { WidePool } from '../wide/wide-pool.ts';
 
 function mix(hash: number, word: number): number {
   const product = Math.imul(hash ^ word, 0xcc9e2d51);
@@ -16,16 +16,16 @@ function mix(hash: number, word: number): number {
 /** Returns the hash function for the numbers of one key column. */
 export function hasherOf(form: Form, type: FieldType): (number: number) => number {
   // NaN has several bit patterns.
-  if (form.kind !== 'place') return (number) => (Number.isNaN(number) ? 0 : mix(0, bitsOf(number)));
+  if (form.kind !== 'id') return (number) => (Number.isNaN(number) ? 0 : mix(0, bitsOf(number)));
   const { values } = form;
-  if (values instanceof WidePlaces) return (place) => mix(mix(0, values.limb(place, 0)), values.limb(place, 1));
+  if (values instanceof WidePool) return (id) => mix(mix(0, values.limb(id, 0)), values.limb(id, 1));
   if (type.class === 'string' || type.class === 'bytes') {
     const [cursor, hasher] = [new TextCursor(values), new TextHasher(textOrderOf(type))];
-    return (place) => (place < 0 ? 0 : hasher.hash(cursor.seek(place), cursor.entry));
+    return (id) => (id < 0 ? 0 : hasher.hash(cursor.seek(id), cursor.entry));
   }
   const keyOf = groupKeyOf(type);
-  return (place) => {
-    const key = place < 0 ? '' : String(keyOf(values.at(place)));
+  return (id) => {
+    const key = id < 0 ? '' : String(keyOf(values.at(id)));
     let hash = 0;
     for (let at = 0; at < key.length; at++) hash = mix(hash, key.charCodeAt(at));
     return hash;

@@ -2,10 +2,10 @@
 
 import { assert, type Gather, isPromise, KWayMerge, type RowOrder } from '../../../../base/index.ts';
 import type { MemoryTracker } from '../../../../engine/index.ts';
-import { Unfit } from '../form.ts';
+import { Unsupported } from '../form.ts';
 import { type NumberColumn, NumberRows } from '../number-rows.ts';
 import { readsManyBlocks } from '../own-values.ts';
-import { nullsFirstOrder } from '../sort/place-order.ts';
+import { nullsFirstOrder } from '../sort/id-order.ts';
 import { orderNow } from '../sort/row-order.ts';
 import type { SortKey } from '../sort/sort-words.ts';
 import { sortColumnsOf } from '../sort/top-rows.ts';
@@ -39,8 +39,9 @@ export class SortedRuns {
 
   /** Sorts the rows and writes them as one run. */
   add(rows: NumberRows): void {
-    // The ordinary operator spills the values themselves, whereas a merge of places would read blocks at random.
-    if (rows.shapes.some(readsManyBlocks)) throw new Unfit('the memory quota was reached by a sort of long values');
+    // The ordinary operator spills the values themselves, whereas a merge of ids would read blocks at random.
+    if (rows.shapes.some(readsManyBlocks))
+      throw new Unsupported('the memory quota was reached by a sort of long values');
     const order = orderNow(sortColumnsOf(rows, this.#keys), rows.count, rows.count, this.#memory);
     const run = new SpilledRows(rows.shapes, this.#target.spillFile);
     run.append(rows, order, rows.capacity / BLOCKS_PER_RUN);
@@ -83,7 +84,7 @@ export class SortedRuns {
   #comparator(): RowOrder<Block>['compare'] {
     const orders = this.#keys.map(({ type }, k) => {
       const { form } = this.#runs[0]!.shapes[k]!;
-      return form.kind === 'place' ? nullsFirstOrder(form.values, type) : compareNumbers;
+      return form.kind === 'id' ? nullsFirstOrder(form.values, type) : compareNumbers;
     });
     return (one, oneRow, other, otherRow) => {
       for (let k = 0; k < orders.length; k++) {

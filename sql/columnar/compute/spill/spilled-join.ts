@@ -6,7 +6,7 @@
 
 import type { MemoryTracker } from '../../../../engine/index.ts';
 import type { PhysicalJoinType } from '../../../planning/plan/physical-plan.ts';
-import { NO_PLACE } from '../form.ts';
+import { NO_ID } from '../form.ts';
 import type { JoinBuild } from '../join-step.ts';
 import type { JoinTable } from '../join-table.ts';
 import type { KernelState, KernelWriter } from '../kernel.ts';
@@ -87,5 +87,5 @@ export class SpilledJoinSource implements Source {
 }
 
 function missing(shape: Omit<Term, 'code'>): Term {
-  return { ...shape, nullable: true, code: shape.form.kind === 'place' ? `(${NO_PLACE})` : 'NaN' };
+  return { ...shape, nullable: true, code: shape.form.kind === 'id' ? `(${NO_ID})` : 'NaN' };
 }

@@ -1,5 +1,5 @@
 /**
- * Rows of numbers in the spill file. A block holds some rows, one column after the other. Places are written as they
+ * Rows of numbers in the spill file. A block holds some rows, one column after the other. Ids are written as they
  * are, so the lists of values that they refer to stay in memory.
  */
 

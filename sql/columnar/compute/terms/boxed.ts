@@ -14,20 +14,20 @@ import {
 } from '../../../../engine/index.ts';
 import { writeLimbs } from '../../storage/limbs.ts';
 import { type NumberForm, numberFormOf, toInteger } from '../../storage/number-form.ts';
-import { boxOf, type Form, Unfit, unboxTo, ValueList } from '../form.ts';
+import { boxOf, type Form, Unsupported, unboxTo, ValueList } from '../form.ts';
 import { FALSE, TRUE, UNKNOWN } from '../text/entry-test.ts';
 import { LIMB, limbsOfWords, type Wide } from '../wide/limb-code.ts';
-import { WidePlaces } from '../wide/wide-places.ts';
+import { WidePool } from '../wide/wide-pool.ts';
 import { periodOf } from './dates.ts';
 import { compiledOf, domainOf, type Term, type TermContext, temporary, UNBOUND } from './term-code.ts';
 
 /** The sizes of the caches for columns with too many values for a table. A block has at most 2^16 entries. */
-const CACHED_PLACES = 1 << 16;
+const CACHED_IDS = 1 << 16;
 const CACHED_PERIODS = 1 << 12;
 /** The most limbs that an intermediate DECIMAL, which has up to 81 digits, can need. */
 const MAX_LIMBS = 9;
 
-interface Answers {
+interface Results {
   readonly purpose: string;
   /** A number keeps standing for the same value until the loop ends. */
   readonly areLasting: boolean;
@@ -40,18 +40,18 @@ export function boxedTruth(context: TermContext, expression: Expression): string
   return boxed(context, expression, { purpose: 'truth', areLasting: true, convert: () => convert });
 }
 
-/** The code throws Unfit for a value that has no encoding in `form`, or whose magnitude is above `most`. */
+/** The code throws Unsupported for a value that has no encoding in `form`, or whose magnitude is above `most`. */
 export function boxedTerm(context: TermContext, expression: Expression, form: Form, most?: number): Term {
-  const isPassing = form.kind === 'place' && form.values instanceof ValueList && form.values.isPassing;
+  const isPassing = form.kind === 'id' && form.values instanceof ValueList && form.values.isPassing;
   const isSure =
-    form.kind === 'place' ? isPassing || tableOf(context, expression) : form.kind === 'real' || form.kind === 'date';
-  if (!isSure) context.writer.state.mayBeUnfit = true;
+    form.kind === 'id' ? isPassing || tableOf(context, expression) : form.kind === 'real' || form.kind === 'date';
+  if (!isSure) context.writer.state.mayFallBack = true;
   const convert = (): ((value: Datum) => number) => {
     const numberOf = unboxTo(form);
     if (most === undefined) return numberOf;
     return (value) => {
       const number = numberOf(value);
-      if (Math.abs(number) > most) throw new Unfit('a result is larger than its type');
+      if (Math.abs(number) > most) throw new Unsupported('a result is larger than its type');
       return number;
     };
   };
@@ -81,7 +81,7 @@ export function boxedWide(context: TermContext, expression: Expression): Wide {
     const isShort = form.kind === 'decimal' && (value as Decimal).scale < form.scale;
     const integer = toInteger(form, isShort ? (value as Decimal).round(form.scale) : value);
     if (integer === undefined || integer >= limit || integer < -limit)
-      throw new Unfit('a result is larger than its type');
+      throw new Unsupported('a result is larger than its type');
     writeLimbs(integer, count, limbs, 0, 1);
     return 1;
   };
@@ -123,10 +123,10 @@ function cacheKeyOf(
   expression: Expression,
   { code, form }: Term,
 ): { readonly code: string; readonly size: number } | undefined {
-  if (form.kind === 'place') {
-    // The place of a wide number is that of its row.
-    if (form.values instanceof WidePlaces) return undefined;
-    return { code, size: Math.min(CACHED_PLACES, 2 ** Math.ceil(Math.log2(form.values.size + 1))) };
+  if (form.kind === 'id') {
+    // The id of a wide number is that of its row.
+    if (form.values instanceof WidePool) return undefined;
+    return { code, size: Math.min(CACHED_IDS, 2 ** Math.ceil(Math.log2(form.values.size + 1))) };
   }
   if (form.kind === 'date') return { code, size: CACHED_PERIODS };
   if (form.kind !== 'datetime') return undefined;
@@ -136,9 +136,9 @@ function cacheKeyOf(
   return { code: key, size: CACHED_PERIODS };
 }
 
-function boxed(context: TermContext, expression: Expression, answers: Answers): string {
+function boxed(context: TermContext, expression: Expression, results: Results): string {
   const { writer, evaluation: base } = context;
-  const { purpose, areLasting } = answers;
+  const { purpose, areLasting } = results;
   const compiled = compiledOf(expression);
   if (!compiled.quiet) context.effects++;
   const terms = compiled.columns.map((column) => context.columns[column]!());
@@ -153,21 +153,20 @@ function boxed(context: TermContext, expression: Expression, answers: Answers): 
     const first = context.constant(expression, `${purpose} first`, () => domain.first);
     const call = context.constant(expression, purpose, () => {
       const { evaluation, count } = countWarnings(base);
-      return remembering(functionOf(expression, terms, answers, evaluation), count, memory, domain.first);
+      return remembering(functionOf(expression, terms, results, evaluation), count, memory, domain.first);
     });
     const entry = `${context.constant(expression, `${purpose} table`, () => memory)}[${codes} - ${first}]`;
     // One read at the index NaN would slow down all later reads of the loop.
-    const known =
-      only!.nullable && only!.form.kind !== 'place' ? `(${codes} === ${codes} ? ${entry} : undefined)` : entry;
+    const known = only!.nullable && only!.form.kind !== 'id' ? `(${codes} === ${codes} ? ${entry} : undefined)` : entry;
     if (purpose === 'truth') return `(${known} || ${call}(${codes}))`;
     const value = temporary(writer);
     return `((${value} = ${known}) === undefined || ${value} === Infinity ? ${call}(${codes}) : ${value})`;
   }
   if (key === undefined)
-    return `${context.constant(expression, purpose, () => functionOf(expression, terms, answers, base))}(${codes})`;
+    return `${context.constant(expression, purpose, () => functionOf(expression, terms, results, base))}(${codes})`;
   const cache = context.constant(expression, `${purpose} cache`, () => {
     const { evaluation, count } = countWarnings(base);
-    return new ResultCache(key.size, functionOf(expression, terms, answers, evaluation), count);
+    return new ResultCache(key.size, functionOf(expression, terms, results, evaluation), count);
   });
   return `${cache}.resultOf(${key.code}, ${codes})`;
 }
@@ -211,20 +210,20 @@ function remembering(
 ): (number: number) => number {
   return (number) => {
     const before = countWarned();
-    const answer = compute(number);
+    const result = compute(number);
     // NaN is not a valid array index.
-    if (countWarned() === before && number - first >= 0) memory[number - first] = answer;
-    return answer;
+    if (countWarned() === before && number - first >= 0) memory[number - first] = result;
+    return result;
   };
 }
 
 function functionOf(
   expression: Expression,
   terms: readonly Term[],
-  answers: Answers,
+  results: Results,
   evaluation: EvaluationContext,
 ): (...numbers: number[]) => number {
-  const convert = answers.convert();
+  const convert = results.convert();
   const { columns, evaluateRow } = compiledOf(expression);
   const boxes = terms.map(({ form }) => boxOf(form));
   const row: Datum[] = new Array<Datum>((columns.at(-1) ?? -1) + 1).fill(null);

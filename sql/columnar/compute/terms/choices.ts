@@ -1,7 +1,7 @@
 /** Compiles the functions that return one of their arguments: IF, CASE, COALESCE, IFNULL, NULLIF, GREATEST and LEAST. */
 
 import { type CallExpression, computedScaleOf, type Expression, type FieldType } from '../../../../engine/index.ts';
-import { type Form, NO_PLACE } from '../form.ts';
+import { type Form, NO_ID } from '../form.ts';
 import { JoinedTexts, textRangeOf } from '../text/joined-texts.ts';
 import { padded } from './numbers.ts';
 import { branchesOf, isNull, isSameForm, NULL_TERM, type Term, type TermContext, withValues } from './term-code.ts';
@@ -15,7 +15,7 @@ export const CHOICES: ReadonlySet<string> = new Set([
   'greatest',
   'least',
 ]);
-const MAX_PLACE = 2 ** 30;
+const MAX_ID = 2 ** 30;
 
 export function choice(context: TermContext, call: CallExpression): Term | undefined {
   const { name, type } = call;
@@ -28,7 +28,7 @@ export function choice(context: TermContext, call: CallExpression): Term | undef
   const form = present[0]?.form;
   if (terms === undefined || form === undefined) return undefined;
   if (!isText && !present.every((term) => isSameForm(term.form, form))) return undefined;
-  const missing = isText ? `${NO_PLACE}` : 'NaN';
+  const missing = isText ? `${NO_ID}` : 'NaN';
   const codes = terms.map((term) => (term === NULL_TERM ? missing : term.code));
   const shape = {
     form,
@@ -66,11 +66,11 @@ function branch(context: TermContext, value: Expression, type: FieldType): Term 
   return term && type.class === 'decimal' ? padded(term, computedScaleOf(type)) : term;
 }
 
-/** Converts the places of several lists of strings to those of one joined list. */
+/** Converts the ids of several lists of strings to those of one joined list. */
 function inOneList(context: TermContext, call: CallExpression, terms: readonly Term[]): readonly Term[] | undefined {
   const present = terms.filter((term) => term !== NULL_TERM);
   const ranges = present.flatMap((term) => textRangeOf(term) ?? []);
-  if (ranges.length < present.length || !(ranges.reduce((sum, { extent }) => sum + extent, 0) < MAX_PLACE))
+  if (ranges.length < present.length || !(ranges.reduce((sum, { extent }) => sum + extent, 0) < MAX_ID))
     return undefined;
   const values = context.shared(call, 'joined', () => new JoinedTexts(ranges));
   let list = 0;
@@ -78,12 +78,12 @@ function inOneList(context: TermContext, call: CallExpression, terms: readonly T
     if (term === NULL_TERM) return term;
     const at = list++;
     const start = context.constant(call, `start ${at}`, () => values.starts[at]);
-    const code = withValues(context.writer, [term.code], (x) => `${x} < 0 ? ${NO_PLACE} : ${x} + ${start}`);
+    const code = withValues(context.writer, [term.code], (x) => `${x} < 0 ? ${NO_ID} : ${x} + ${start}`);
     return {
       code,
-      form: { kind: 'place', values },
+      form: { kind: 'id', values },
       nullable: term.nullable,
-      least: NO_PLACE,
+      least: NO_ID,
       greatest: values.starts.at(-1)!,
     };
   });

@@ -79,7 +79,7 @@ function compared(context: TermContext, left: Expression, right: Expression): re
   if (isFixed(left)) return compared(context, right, left)?.toReversed() as [Term, Term] | undefined;
   // A memoized function beside a constant is better memoized together with the comparison.
   const one = isFixed(right) ? context.tryTerm(left) : context.operand(left);
-  if (one === undefined || one.form.kind === 'place') return undefined;
+  if (one === undefined || one.form.kind === 'id') return undefined;
   const other = isFixed(right) ? beside(context, right, one.form) : context.operand(right);
   if (other === undefined) return undefined;
   const [a, b] = [inFormOf(one, other), inFormOf(other, one)];
@@ -112,8 +112,8 @@ function wideComparison(
   operator: string,
 ): string | undefined {
   const { writer } = context;
-  const isTurned = isFixed(left);
-  const [value, other] = isTurned ? [right, left] : [left, right];
+  const isMirrored = isFixed(left);
+  const [value, other] = isMirrored ? [right, left] : [left, right];
   const one = context.tryWide(value);
   if (one === undefined) return undefined;
   let both: readonly [Wide, Wide] | undefined;
@@ -141,7 +141,7 @@ function wideComparison(
   ];
   const difference = sumOf(writer, a, negated(b));
   const sides = [approximation(difference), rest];
-  const test = after(difference, (isTurned ? sides.toReversed() : sides).join(` ${operator} `));
+  const test = after(difference, (isMirrored ? sides.toReversed() : sides).join(` ${operator} `));
   // The lowest 32 bits tell nearly all unequal values apart.
   const mayBeEqual = operator === '===' ? `(${a.limbs[0]!.code} | 0) === (${b.limbs[0]!.code} | 0) && ` : '';
   return after(
@@ -156,7 +156,7 @@ function membership(context: TermContext, call: CallExpression, wanted: boolean)
   if (isFixed(value) || !items.every(isFixed)) return undefined;
   const { effects, writer } = context;
   const term = context.tryTerm(value);
-  if (term === undefined || term.form.kind === 'place') {
+  if (term === undefined || term.form.kind === 'id') {
     const wide = context.tryWide(value);
     return wide && effects === context.effects ? wideMembership(context, call, wide, wanted) : undefined;
   }

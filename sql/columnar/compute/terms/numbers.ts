@@ -104,7 +104,7 @@ function rescaled({ writer }: TermContext, term: Term, scale: number, method = '
 function operandsOf(context: TermContext, { args }: CallExpression): readonly [Term, Term] | undefined {
   const [left, right] = args.map((arg) => context.operand(arg));
   if (left === undefined || right === undefined || left.form.kind !== right.form.kind) return undefined;
-  return left.form.kind === 'place' ? undefined : [left, right];
+  return left.form.kind === 'id' ? undefined : [left, right];
 }
 
 function finiteTerm({ writer }: TermContext, code: string, nullable: boolean): Term {
@@ -277,7 +277,7 @@ function converted(context: TermContext, { name, args: [value], type }: CallExpr
   const from = value!.type;
   if (!['int', 'decimal', 'real'].includes(from.class) || from.name === 'bit' || type.name === 'year') return undefined;
   const term = context.operand(value!);
-  if (term === undefined || term.form.kind === 'place') {
+  if (term === undefined || term.form.kind === 'id') {
     const wide = type.name === 'double' && from.class === 'int' ? context.tryWide(value!) : undefined;
     const both = wide && normalized(context.writer, wide);
     // With two limbs, there is only one rounding.

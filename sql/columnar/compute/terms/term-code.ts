@@ -9,7 +9,7 @@ import {
   type EvaluationContext,
   type Expression,
 } from '../../../../engine/index.ts';
-import { type Form, NO_PLACE, Unfit } from '../form.ts';
+import { type Form, NO_ID, Unsupported } from '../form.ts';
 import type { KernelWriter } from '../kernel.ts';
 import type { Wide } from '../wide/limb-code.ts';
 
@@ -69,7 +69,7 @@ const MAX_REMEMBERED = 1 << 20;
 
 export function isNull({ code, form, nullable }: Term): string {
   if (!nullable) return 'false';
-  return form.kind === 'place' ? `(${code} < 0)` : `(${code} !== ${code})`;
+  return form.kind === 'id' ? `(${code} < 0)` : `(${code} !== ${code})`;
 }
 
 /** Returns the range of the term's possible numbers, if there are fewer than `limit`. */
@@ -77,9 +77,9 @@ export function domainOf(
   { form, least, greatest }: Term,
   limit = MAX_REMEMBERED,
 ): { readonly first: number; readonly size: number } | undefined {
-  if (form.kind === 'place') {
+  if (form.kind === 'id') {
     const { size } = form.values;
-    return size < limit ? { first: NO_PLACE, size: size + 1 } : undefined;
+    return size < limit ? { first: NO_ID, size: size + 1 } : undefined;
   }
   const size = greatest - least + 1;
   return form.kind !== 'real' && size > 0 && size < limit ? { first: least, size } : undefined;
@@ -138,11 +138,11 @@ export function outOfRange(writer: KernelWriter): string {
 }
 
 function failOutOfRange(): never {
-  throw new Unfit('a result is out of range');
+  throw new Unsupported('a result is out of range');
 }
 
 export function isSameForm(one: Form, other: Form): boolean {
-  if (one.kind === 'place' || other.kind === 'place') return false;
+  if (one.kind === 'id' || other.kind === 'id') return false;
   return JSON.stringify(one) === JSON.stringify(other);
 }
 

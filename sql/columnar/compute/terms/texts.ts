@@ -4,7 +4,7 @@ import type { CallExpression, Expression, FieldType } from '../../../../engine/i
 import { isFixed } from '../fixed.ts';
 import { comparedWith, type EntryCondition, EntryTest, FALSE, TRUE, UNKNOWN } from '../text/entry-test.ts';
 import { textOrderOf } from '../text/text-order.ts';
-import { TextPlaces } from '../text/text-places.ts';
+import { TextPool } from '../text/text-pool.ts';
 import { likeCondition } from '../text/text-search.ts';
 import { INT, type Term, type TermContext } from './term-code.ts';
 
@@ -32,9 +32,9 @@ function isText({ class: typeClass }: FieldType): boolean {
 function textOf(
   context: TermContext,
   value: Expression,
-): { readonly code: string; readonly texts: TextPlaces; readonly nullable: boolean } | undefined {
+): { readonly code: string; readonly texts: TextPool; readonly nullable: boolean } | undefined {
   const term = isText(value.type) ? context.tryTerm(value) : undefined;
-  if (term?.form.kind !== 'place' || !(term.form.values instanceof TextPlaces)) return undefined;
+  if (term?.form.kind !== 'id' || !(term.form.values instanceof TextPool)) return undefined;
   return { code: term.code, texts: term.form.values, nullable: term.nullable };
 }
 

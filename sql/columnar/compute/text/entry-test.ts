@@ -2,7 +2,7 @@
 
 import type { FieldType } from '../../../../engine/index.ts';
 import { textOrderOf } from './text-order.ts';
-import { type TextPlaces, TextRun } from './text-places.ts';
+import { type TextPool, TextRun } from './text-pool.ts';
 
 /** The results of a condition. UNDECIDED means that the engine's function must evaluate it. */
 export const [UNDECIDED, TRUE, FALSE, UNKNOWN] = [0, 1, 2, 3];
@@ -10,57 +10,57 @@ export const [UNDECIDED, TRUE, FALSE, UNKNOWN] = [0, 1, 2, 3];
 export interface EntryCondition {
   test(run: TextRun, entry: number): number;
   /** Writes the results of all entries faster than `test` would. Returns false if it cannot. */
-  testAll?(run: TextRun, answers: Uint8Array): boolean;
+  testAll?(run: TextRun, results: Uint8Array): boolean;
 }
 
 /** A whole dictionary is evaluated once this share of its entries was asked for in a row. */
 const ASKED_SHARE = 1 / 16;
 /** The share that suffices once a dictionary has been evaluated whole, because the next block is likely to be alike. */
 const ASKED_SHARE_AGAIN = 1 / 512;
-const NO_ANSWERS = new Uint8Array(0);
+const NO_RESULTS = new Uint8Array(0);
 
 export class EntryTest {
-  readonly #texts: TextPlaces;
+  readonly #texts: TextPool;
   readonly #condition: EntryCondition;
-  /** The results for the places from `#first` on. */
-  #answers = NO_ANSWERS;
+  /** The results for the ids from `#first` on. */
+  #results = NO_RESULTS;
   #first = 0;
   #askedOf = -1;
   #asked = 0;
   /** True if the last dictionary that was asked for has been evaluated whole. */
   #wasWhole = false;
 
-  constructor(texts: TextPlaces, condition: EntryCondition) {
+  constructor(texts: TextPool, condition: EntryCondition) {
     this.#texts = texts;
     this.#condition = condition;
   }
 
-  truthAt(place: number): number {
-    const at = place - this.#first;
-    return at >= 0 && at < this.#answers.length ? this.#answers[at]! : this.#evaluate(place);
+  truthAt(id: number): number {
+    const at = id - this.#first;
+    return at >= 0 && at < this.#results.length ? this.#results[at]! : this.#evaluate(id);
   }
 
-  #evaluate(place: number): number {
-    if (place < 0) return UNKNOWN;
-    const run = this.#texts.runOf(place);
+  #evaluate(id: number): number {
+    if (id < 0) return UNKNOWN;
+    const run = this.#texts.runOf(id);
     if (run.first !== this.#askedOf) {
-      this.#wasWhole = this.#askedOf < 0 && this.#answers.length > 0;
+      this.#wasWhole = this.#askedOf < 0 && this.#results.length > 0;
       this.#askedOf = run.first;
       this.#asked = 0;
     }
     const share = this.#wasWhole ? ASKED_SHARE_AGAIN : ASKED_SHARE;
     // Only a stored dictionary cannot grow during the query.
     if (++this.#asked < run.count * share || run.stored === undefined) {
-      return this.#condition.test(run, place - run.first);
+      return this.#condition.test(run, id - run.first);
     }
-    const answers = new Uint8Array(run.count);
-    if (this.#condition.testAll?.(run, answers) !== true) {
-      for (let entry = 0; entry < run.count; entry++) answers[entry] = this.#condition.test(run, entry);
+    const results = new Uint8Array(run.count);
+    if (this.#condition.testAll?.(run, results) !== true) {
+      for (let entry = 0; entry < run.count; entry++) results[entry] = this.#condition.test(run, entry);
     }
-    this.#answers = answers;
+    this.#results = results;
     this.#first = run.first;
     this.#askedOf = -1;
-    return answers[place - run.first]!;
+    return results[id - run.first]!;
   }
 }
 
@@ -78,10 +78,10 @@ export function comparedWith(
       const sign = order.compare(run, entry, other, 0);
       return sign < 0 ? less : sign > 0 ? greater : equal;
     },
-    testAll: (run, answers) => {
+    testAll: (run, results) => {
       if (value.length > 0 || less !== greater) return false;
-      answers.fill(less);
-      for (const entry of order.emptyEntries(run)) if (entry < answers.length) answers[entry] = equal;
+      results.fill(less);
+      for (const entry of order.emptyEntries(run)) if (entry < results.length) results[entry] = equal;
       return true;
     },
   };

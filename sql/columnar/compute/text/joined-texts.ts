@@ -1,12 +1,12 @@
 /** Lists of strings that are made of constants and of other lists, such as the results of a CASE. */
 
 import type { Datum } from '../../../../engine/index.ts';
-import type { Places } from '../form.ts';
+import type { ValuePool } from '../form.ts';
 import type { ColumnShape } from '../number-rows.ts';
-import { TextPlaces, TextRun } from './text-places.ts';
+import { TextPool, TextRun } from './text-pool.ts';
 
-/** One string at place 0. */
-export class TextConstant extends TextPlaces {
+/** One string at id 0. */
+export class TextConstant extends TextPool {
   readonly size = 1;
   readonly #value: string | Uint8Array;
   #run: TextRun | undefined;
@@ -26,26 +26,26 @@ export class TextConstant extends TextPlaces {
   }
 }
 
-/** A complete list, and the exclusive upper bound of its places. */
+/** A complete list, and the exclusive upper bound of its ids. */
 export interface TextRange {
-  readonly texts: TextPlaces;
+  readonly texts: TextPool;
   readonly extent: number;
 }
 
 /** Returns undefined unless the column holds strings whose bytes can be read. */
 export function textRangeOf({ form, greatest }: ColumnShape): TextRange | undefined {
-  if (form.kind !== 'place' || !(form.values instanceof TextPlaces)) return undefined;
+  if (form.kind !== 'id' || !(form.values instanceof TextPool)) return undefined;
   return { texts: form.values, extent: Math.min(form.values.size, greatest + 1) };
 }
 
-/** Gives each of several lists a range of its places. */
-export class JoinedTexts extends TextPlaces {
+/** Gives each of several lists a range of its ids. */
+export class JoinedTexts extends TextPool {
   readonly size: number;
   readonly hasManyBlocks: boolean;
-  /** The first place of each list, and the end of the last one. */
+  /** The first id of each list, and the end of the last one. */
   readonly starts: readonly number[];
-  readonly #lists: readonly TextPlaces[];
-  /** For each list, the last run that it returned, and the same run at its joined places. */
+  readonly #lists: readonly TextPool[];
+  /** For each list, the last run that it returned, and the same run at its joined ids. */
   readonly #own: (TextRun | undefined)[];
   readonly #moved: (TextRun | undefined)[];
 
@@ -56,21 +56,21 @@ export class JoinedTexts extends TextPlaces {
     this.starts = starts;
     this.#lists = ranges.map(({ texts }) => texts);
     this.size = this.#lists.every(({ size }) => Number.isFinite(size)) ? starts.at(-1)! : Number.POSITIVE_INFINITY;
-    this.hasManyBlocks = this.#lists.some((list: Places) => list.hasManyBlocks === true);
+    this.hasManyBlocks = this.#lists.some((list: ValuePool) => list.hasManyBlocks === true);
     this.#own = ranges.map(() => undefined);
     this.#moved = ranges.map(() => undefined);
   }
 
-  #listOf(place: number): number {
+  #listOf(id: number): number {
     let list = 0;
-    while (this.starts[list + 1]! <= place) list++;
+    while (this.starts[list + 1]! <= id) list++;
     return list;
   }
 
-  runOf(place: number): TextRun {
-    const list = this.#listOf(place);
+  runOf(id: number): TextRun {
+    const list = this.#listOf(id);
     const start = this.starts[list]!;
-    const run = this.#lists[list]!.runOf(place - start);
+    const run = this.#lists[list]!.runOf(id - start);
     if (run !== this.#own[list]) {
       const moved = new TextRun(start + run.first, run.stored ?? run, run.stored !== undefined);
       // A shared dictionary may have grown since the query began.
@@ -81,8 +81,8 @@ export class JoinedTexts extends TextPlaces {
     return this.#moved[list]!;
   }
 
-  override at(place: number): Datum {
-    const list = this.#listOf(place);
-    return this.#lists[list]!.at(place - this.starts[list]!);
+  override at(id: number): Datum {
+    const list = this.#listOf(id);
+    return this.#lists[list]!.at(id - this.starts[list]!);
   }
 }

@@ -1,22 +1,22 @@
-/** The sort order of values that loops refer to by place: strings, wide numbers, and anything else. */
+/** The sort order of values that loops refer to by id: strings, wide numbers, and anything else. */
 
 import { lowerBound } from '../../../../base/index.ts';
 import { type FieldType, type MemoryTracker, sortComparatorOf } from '../../../../engine/index.ts';
 import type { TextEntries } from '../../storage/dictionary.ts';
-import { NO_PLACE, type Places } from '../form.ts';
+import { NO_ID, type ValuePool } from '../form.ts';
 import { copierOf } from '../value-copier.ts';
-import { WidePlaces } from '../wide/wide-places.ts';
+import { WidePool } from '../wide/wide-pool.ts';
 import { TextColumn } from './text-column.ts';
 import { type TextOrder, textOrderOf } from './text-order.ts';
-import { TextPlaces } from './text-places.ts';
+import { TextPool } from './text-pool.ts';
 
-/** Compares two places, neither of which is NO_PLACE. Returns a negative number, zero or a positive number. */
-export type PlaceComparator = (one: number, other: number) => number;
+/** Compares two ids, neither of which is NO_ID. Returns a negative number, zero or a positive number. */
+export type IdComparator = (one: number, other: number) => number;
 
-/** Returns the order of ORDER BY. Comparing places of many different blocks reads those blocks again and again. */
-export function placeComparator(values: Places, type: FieldType): PlaceComparator {
-  if (values instanceof WidePlaces) return (one, other) => values.compare(one, other);
-  if (values instanceof TextPlaces) {
+/** Returns the order of ORDER BY. Comparing ids of many different blocks reads those blocks again and again. */
+export function idComparator(values: ValuePool, type: FieldType): IdComparator {
+  if (values instanceof WidePool) return (one, other) => values.compare(one, other);
+  if (values instanceof TextPool) {
     const order = textOrderOf(type);
     return (one, other) => {
       if (one === other) return 0;
@@ -29,29 +29,29 @@ export function placeComparator(values: Places, type: FieldType): PlaceComparato
   return (one, other) => (one === other ? 0 : compare(values.at(one), values.at(other)));
 }
 
-/** The approximate memory for ranking one place, without its value. */
-const PLACE_BYTES = 32;
-/** A whole dictionary is ranked, and the result kept, if it has at most this many entries for each place to rank. */
-const ENTRIES_PER_PLACE = 2;
+/** The approximate memory for ranking one id, without its value. */
+const ID_BYTES = 32;
+/** A whole dictionary is ranked, and the result kept, if it has at most this many entries for each id to rank. */
+const ENTRIES_PER_ID = 2;
 
 /** The ranks of the entries of shared dictionaries. They are kept until the dictionary grows or is dropped. */
 const dictionaryRanks = new WeakMap<TextEntries, Map<TextOrder, Int32Array>>();
 
 /**
- * Returns a rank for each of the first `count` places. Ranks sort as the values do, equal values have equal ranks, and
+ * Returns a rank for each of the first `count` ids. Ranks sort as the values do, equal values have equal ranks, and
  * NULL has −1. Each value is read once, in the order of the blocks. The working memory is released before returning.
  */
 export function ranksOf(
-  places: Int32Array | Float64Array,
+  ids: Int32Array | Float64Array,
   count: number,
-  values: Places,
+  values: ValuePool,
   type: FieldType,
   memory: MemoryTracker,
 ): Int32Array {
   const ranks = new Int32Array(count);
   const all = ranksOfDictionary(values, type, count);
   if (all !== undefined) {
-    for (let i = 0; i < count; i++) ranks[i] = places[i]! < 0 ? NO_PLACE : all[places[i]!]!;
+    for (let i = 0; i < count; i++) ranks[i] = ids[i]! < 0 ? NO_ID : all[ids[i]!]!;
     return ranks;
   }
   let bytes = 0;
@@ -60,14 +60,14 @@ export function ranksOf(
     bytes += more;
   };
   try {
-    consume(count * PLACE_BYTES);
-    const distinct = distinctPlaces(places, count);
+    consume(count * ID_BYTES);
+    const distinct = distinctIds(ids, count);
     const own = denseRanks(distinct.length, copiedComparator(distinct, values, type, { consume, release: () => {} }));
     let at = 0;
     for (let i = 0; i < count; i++) {
-      const place = places[i]!;
-      if (place >= 0 && distinct[at] !== place) at = distinct[at + 1] === place ? at + 1 : lowerBound(distinct, place);
-      ranks[i] = place < 0 ? NO_PLACE : own[at]!;
+      const id = ids[i]!;
+      if (id >= 0 && distinct[at] !== id) at = distinct[at + 1] === id ? at + 1 : lowerBound(distinct, id);
+      ranks[i] = id < 0 ? NO_ID : own[at]!;
     }
     return ranks;
   } finally {
@@ -75,7 +75,7 @@ export function ranksOf(
   }
 }
 
-function ranksOfDictionary(values: Places, type: FieldType, count: number): Int32Array | undefined {
+function ranksOfDictionary(values: ValuePool, type: FieldType, count: number): Int32Array | undefined {
   if (!(values instanceof TextColumn) || values.size === 0 || values.size === Number.POSITIVE_INFINITY)
     return undefined;
   const run = values.runOf(0);
@@ -83,16 +83,16 @@ function ranksOfDictionary(values: Places, type: FieldType, count: number): Int3
   if (stored === undefined) return undefined;
   const order = textOrderOf(type);
   const known = dictionaryRanks.get(stored) ?? new Map<TextOrder, Int32Array>();
-  if (!known.has(order) && stored.count <= count * ENTRIES_PER_PLACE) {
+  if (!known.has(order) && stored.count <= count * ENTRIES_PER_ID) {
     const ranks = denseRanks(stored.count, (one, other) => order.compare(run, one, run, other));
     dictionaryRanks.set(stored, known.set(order, ranks));
   }
   return known.get(order);
 }
 
-/** Returns the places other than NO_PLACE in ascending order, each once. */
-function distinctPlaces(places: Int32Array | Float64Array, count: number): Int32Array {
-  const sorted = new Int32Array(places.subarray(0, count)).sort();
+/** Returns the ids other than NO_ID in ascending order, each once. */
+function distinctIds(ids: Int32Array | Float64Array, count: number): Int32Array {
+  const sorted = new Int32Array(ids.subarray(0, count)).sort();
   let length = 0;
   for (let i = 0; i < count; i++) {
     if (sorted[i]! >= 0 && (length === 0 || sorted[i] !== sorted[length - 1])) sorted[length++] = sorted[i]!;
@@ -100,20 +100,20 @@ function distinctPlaces(places: Int32Array | Float64Array, count: number): Int32
   return sorted.subarray(0, length);
 }
 
-/** Copies the values of the places, and returns a comparator of indexes into `places`. */
-function copiedComparator(places: Int32Array, values: Places, type: FieldType, memory: MemoryTracker): PlaceComparator {
-  if (places.length > 0 && (values instanceof TextPlaces || values instanceof WidePlaces)) {
-    const { list, add } = copierOf(values, places[0]!, memory);
-    for (const place of places) add(place);
-    return placeComparator(list, type);
+/** Copies the values of the ids, and returns a comparator of indexes into `ids`. */
+function copiedComparator(ids: Int32Array, values: ValuePool, type: FieldType, memory: MemoryTracker): IdComparator {
+  if (ids.length > 0 && (values instanceof TextPool || values instanceof WidePool)) {
+    const { list, add } = copierOf(values, ids[0]!, memory);
+    for (const id of ids) add(id);
+    return idComparator(list, type);
   }
   const compare = sortComparatorOf(type);
-  const copies = Array.from(places, (place) => values.at(place));
+  const copies = Array.from(ids, (id) => values.at(id));
   return (one, other) => compare(copies[one]!, copies[other]!);
 }
 
 /** Ranks the numbers 0 to `count` − 1 without gaps. It is a merge sort, which takes linear time on sorted input. */
-function denseRanks(count: number, compare: PlaceComparator): Int32Array {
+function denseRanks(count: number, compare: IdComparator): Int32Array {
   let from = new Int32Array(count).map((_, i) => i);
   let to = new Int32Array(count);
   for (let width = 1; width < count; width *= 2) {

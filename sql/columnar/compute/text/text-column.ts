@@ -1,26 +1,26 @@
 /**
- * Reads a string column of a replica. A place is a dictionary entry, not a row: first come the entries of the shared
- * dictionary, then a range for the dictionary of each block. Work that is memoized by place is thus done once per entry.
+ * Reads a string column of a replica. An id is a dictionary entry, not a row: first come the entries of the shared
+ * dictionary, then a range for the dictionary of each block. Work that is memoized by id is thus done once per entry.
  */
 
 import type { ColumnInfo, Datum } from '../../../../engine/index.ts';
 import type { Dictionary, TextEntries } from '../../storage/dictionary.ts';
 import type { BlockView } from '../../storage/table-view.ts';
-import { BLOCK_PLACES, type ColumnReader, PLACE_BITS, RECENT_BLOCKS, RecentBlocks } from '../column-reader.ts';
-import { NO_PLACE } from '../form.ts';
-import { TextPlaces, TextRun } from './text-places.ts';
+import { BLOCK_IDS, type ColumnReader, ID_BITS, RECENT_BLOCKS, RecentBlocks } from '../column-reader.ts';
+import { NO_ID } from '../form.ts';
+import { TextPool, TextRun } from './text-pool.ts';
 
 const NO_RUN = TextRun.of('');
 
-/** Returns the first place after the shared dictionary's ranges. It holds the default value, and the blocks follow. */
-function missingPlaceAfter(dictionary: Dictionary | undefined): number {
-  return Math.ceil((dictionary?.count ?? 0) / BLOCK_PLACES) * BLOCK_PLACES;
+/** Returns the first id after the shared dictionary's ranges. It holds the default value, and the blocks follow. */
+function missingIdAfter(dictionary: Dictionary | undefined): number {
+  return Math.ceil((dictionary?.count ?? 0) / BLOCK_IDS) * BLOCK_IDS;
 }
 
-export class TextColumn extends TextPlaces {
+export class TextColumn extends TextPool {
   readonly size: number;
   readonly hasManyBlocks: boolean;
-  /** The place of the first block's first entry. */
+  /** The id of the first block's first entry. */
   readonly firstOwn: number;
   readonly #dictionary: Dictionary | undefined;
   readonly #missing: TextRun;
@@ -35,36 +35,36 @@ export class TextColumn extends TextPlaces {
     this.size = isShared ? (dictionary?.count ?? 0) : Number.POSITIVE_INFINITY;
     this.hasManyBlocks = !isShared && blocks.length > RECENT_BLOCKS;
     this.#dictionary = dictionary;
-    this.firstOwn = missingPlaceAfter(dictionary) + BLOCK_PLACES;
+    this.firstOwn = missingIdAfter(dictionary) + BLOCK_IDS;
     this.#missing = new TextRun(
-      missingPlaceAfter(dictionary),
+      missingIdAfter(dictionary),
       TextRun.of((column.originDefault ?? '') as string | Uint8Array),
       false,
     );
     this.#runs = new RecentBlocks(
-      (block) => new TextRun(this.firstOwn + block * BLOCK_PLACES, blocks[block]!.part(column.id) as TextEntries, true),
+      (block) => new TextRun(this.firstOwn + block * BLOCK_IDS, blocks[block]!.part(column.id) as TextEntries, true),
     );
   }
 
-  runOf(place: number): TextRun {
-    if (place >>> PLACE_BITS !== this.#lastRange) {
-      this.#last = this.#find(place);
-      this.#lastRange = place >>> PLACE_BITS;
+  runOf(id: number): TextRun {
+    if (id >>> ID_BITS !== this.#lastRange) {
+      this.#last = this.#find(id);
+      this.#lastRange = id >>> ID_BITS;
     }
     return this.#last;
   }
 
-  #find(place: number): TextRun {
-    if (place >= this.firstOwn) return this.#runs.get((place - this.firstOwn) >>> PLACE_BITS);
-    if (place === this.#missing.first) return this.#missing;
+  #find(id: number): TextRun {
+    if (id >= this.firstOwn) return this.#runs.get((id - this.firstOwn) >>> ID_BITS);
+    if (id === this.#missing.first) return this.#missing;
     this.#shared ??= new TextRun(0, this.#dictionary!.entries, true);
     // The dictionary may have grown since the query began.
     this.#shared.count = Math.min(this.#shared.count, this.#missing.first);
     return this.#shared;
   }
 
-  override at(place: number): Datum {
-    return place < this.#missing.first ? this.#dictionary!.textAt(place) : super.at(place);
+  override at(id: number): Datum {
+    return id < this.#missing.first ? this.#dictionary!.textAt(id) : super.at(id);
   }
 }
 
@@ -76,12 +76,12 @@ export function textReader(column: ColumnInfo, blocks: readonly BlockView[]): Co
   const [dictionary, ...others] = new Set(parts.flatMap((part) => (part?.kind === 'codes' ? [part.dictionary] : [])));
   if (others.length > 0) return undefined;
   const value = parts.includes(undefined) ? (column.originDefault ?? null) : null;
-  const missing = value === null ? NO_PLACE : (dictionary?.codeOf(value as string) ?? missingPlaceAfter(dictionary));
-  const isShared = missing !== missingPlaceAfter(dictionary) && !parts.some((part) => part?.kind === 'texts');
+  const missing = value === null ? NO_ID : (dictionary?.codeOf(value as string) ?? missingIdAfter(dictionary));
+  const isShared = missing !== missingIdAfter(dictionary) && !parts.some((part) => part?.kind === 'texts');
   const values = new TextColumn(column, blocks, dictionary, isShared);
-  const greatest = isShared ? values.size : values.firstOwn + blocks.length * BLOCK_PLACES;
+  const greatest = isShared ? values.size : values.firstOwn + blocks.length * BLOCK_IDS;
   return {
-    shape: { form: { kind: 'place', values }, nullable: true, least: NO_PLACE, greatest },
+    shape: { form: { kind: 'id', values }, nullable: true, least: NO_ID, greatest },
     inBlock: (block) => {
       const part = block.part(column.id);
       if (part?.kind === 'codes') return { loading: 'shared', values: part.codes };
@@ -92,8 +92,8 @@ export function textReader(column: ColumnInfo, blocks: readonly BlockView[]): Co
       if (loading === 'missing') return writer.constant(values, 'missing', () => missing);
       const code = `${arrays.values()}[i]`;
       if (loading === 'shared') return code;
-      const place = `(${code} + base + ${values.firstOwn}) | 0`;
-      return loading === 'own' ? place : `${code} < 0 ? ${NO_PLACE} : ${place}`;
+      const id = `(${code} + base + ${values.firstOwn}) | 0`;
+      return loading === 'own' ? id : `${code} < 0 ? ${NO_ID} : ${id}`;
     },
   };
 }

@@ -5,7 +5,7 @@
 
 import { type Collation, comparatorOf, type FieldType, groupKeyOf } from '../../../../engine/index.ts';
 import { entryAt, type TextEntries } from '../../storage/dictionary.ts';
-import { commonPrefix, haveSameBytes, TextRun } from './text-places.ts';
+import { commonPrefix, haveSameBytes, TextRun } from './text-pool.ts';
 
 const SPACE = 0x20;
 /** In the table of weights, this marks a character that has none or several. */

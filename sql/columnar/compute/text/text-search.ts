@@ -8,9 +8,9 @@ import { type Collation, type LikePiece, likePieces } from '../../../../engine/i
 import type { TextEntries } from '../../storage/dictionary.ts';
 import { type EntryCondition, FALSE, TRUE, UNDECIDED } from './entry-test.ts';
 import { codePointAt, widthOfLead } from './text-order.ts';
-import type { TextRun } from './text-places.ts';
+import type { TextRun } from './text-pool.ts';
 
-/** In place of a character class, this stands for `_`. */
+/** Instead of a character class, this stands for `_`. */
 const ANY = -1;
 const [MISMATCH, NOT_KNOWN] = [-1, -2];
 /** Above this product of the lengths of string and pattern, the engine's matcher is used, whose time is bounded. */
@@ -87,18 +87,18 @@ class LikeCondition implements EntryCondition {
     return MISMATCH;
   }
 
-  testAll(run: TextRun, answers: Uint8Array): boolean {
+  testAll(run: TextRun, results: Uint8Array): boolean {
     if (Buffer.byteLength(this.#literal) < 2) return false;
     const { masks, length, isExact, others } = this.#spellings(alphabetOf(run.stored ?? run));
     const isDecided = isExact && this.#isOnlyLiteral;
-    answers.fill(FALSE);
+    results.fill(FALSE);
     const total = run.ends[run.count]!;
     const search = (find: (from: number) => number, width: number, isMatch: boolean): void => {
       for (let entry = 0, at = find(0); at >= 0 && at < total; ) {
         while (run.ends[entry + 1]! <= at) entry++;
         const end = run.ends[entry + 1]!;
         const isInside = at + width <= end;
-        if (isInside && answers[entry] === FALSE) answers[entry] = isMatch ? TRUE : this.test(run, entry);
+        if (isInside && results[entry] === FALSE) results[entry] = isMatch ? TRUE : this.test(run, entry);
         at = find(isInside ? end : at + 1);
       }
     };

@@ -5,10 +5,10 @@
 
 import { limbCountOf } from '../../storage/limbs.ts';
 import type { NumberForm } from '../../storage/number-form.ts';
-import { NO_PLACE } from '../form.ts';
+import { NO_ID } from '../form.ts';
 import type { KernelWriter } from '../kernel.ts';
 import { isName, isNull, rangeOf, type Term, temporary } from '../terms/term-code.ts';
-import { type WideList, WidePlaces, type WideShape } from './wide-places.ts';
+import { type WideList, WidePool, type WideShape } from './wide-pool.ts';
 
 export const LIMB = 2 ** 32;
 /** Two limbs of this size can still be added exactly. */
@@ -52,18 +52,18 @@ export function eitherNull(one: string, other: string): string {
   return `(${one} || ${other})`;
 }
 
-/** Returns undefined unless the term is an integer or a place in a list of wide numbers. */
+/** Returns undefined unless the term is an integer or an id in a list of wide numbers. */
 export function wideOfTerm(writer: KernelWriter, term: Term): Wide | undefined {
   const { form } = term;
   const code = isName(term.code) ? term.code : temporary(writer);
   const common = { setup: code === term.code ? [] : [`${code} = ${term.code}`], isNull: isNull({ ...term, code }) };
   if (form.kind === 'real') return undefined;
-  if (form.kind !== 'place') {
+  if (form.kind !== 'id') {
     const [least, greatest] = rangeOf(term);
     return { ...common, form, limbs: [{ code, least, greatest }] };
   }
   const { values } = form;
-  if (!(values instanceof WidePlaces)) return undefined;
+  if (!(values instanceof WidePool)) return undefined;
   return { ...common, form: values.form, limbs: limbsOfWords(values.limbsOf(writer, code), values) };
 }
 
@@ -246,13 +246,13 @@ export function storedTerm(writer: KernelWriter, wide: Wide, list: WideList): Te
   const { limbs } = wide;
   list.topLeast = limbs.at(-1)!.least;
   list.topGreatest = limbs.at(-1)!.greatest;
-  const [name, place] = [writer.constant(list, 'limbs', () => list), temporary(writer)];
-  const stores = limbs.map(({ code }, k) => `${name}.limbs[${place} * ${limbs.length} + ${k}] = ${code}`);
+  const [name, id] = [writer.constant(list, 'limbs', () => list), temporary(writer)];
+  const stores = limbs.map(({ code }, k) => `${name}.limbs[${id} * ${limbs.length} + ${k}] = ${code}`);
   return {
-    code: after(wide, `${wide.isNull} ? ${NO_PLACE} : (${place} = ${name}.add(), ${stores.join(', ')}, ${place})`),
-    form: { kind: 'place', values: list },
+    code: after(wide, `${wide.isNull} ? ${NO_ID} : (${id} = ${name}.add(), ${stores.join(', ')}, ${id})`),
+    form: { kind: 'id', values: list },
     nullable: wide.isNull !== 'false',
-    least: NO_PLACE,
+    least: NO_ID,
     greatest: Number.POSITIVE_INFINITY,
   };
 }

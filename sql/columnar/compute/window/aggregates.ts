@@ -1,6 +1,6 @@
 /** COUNT, SUM, MIN and MAX over the frames of a window. */
 
-import { Unfit } from '../form.ts';
+import { Unsupported } from '../form.ts';
 import type { NumberColumn } from '../number-rows.ts';
 import type { ComputedColumn } from '../pipeline/buffers.ts';
 import type { Ranges } from './frames.ts';
@@ -25,7 +25,7 @@ export function countsOver(column: ComputedColumn | undefined, { starts, ends }:
 
 /** Returns a bound that every number reaches except NULL. */
 function leastPresent({ shape }: ComputedColumn): number {
-  return shape.form.kind === 'place' ? 0 : Number.NEGATIVE_INFINITY;
+  return shape.form.kind === 'id' ? 0 : Number.NEGATIVE_INFINITY;
 }
 
 /** Sums integers by adding the rows that enter the frame and subtracting those that leave it. */
@@ -49,7 +49,7 @@ export function exactSums(values: NumberColumn, { starts, ends }: Ranges, counts
     }
     sums[row] = counts[row] === 0 ? Number.NaN : sum;
   }
-  if (largest > 2 ** 52) throw new Unfit('a SUM over a window is too large');
+  if (largest > 2 ** 52) throw new Unsupported('a SUM over a window is too large');
   return sums;
 }
 
@@ -59,13 +59,13 @@ export function realSums(values: NumberColumn, { starts, ends }: Ranges, counts:
   for (let row = 0; row < sums.length; row++) {
     const start = starts[row]!;
     if (start !== from) {
-      if (to - start > MAX_REPEATED_ROWS) throw new Unfit('a SUM of DOUBLE values over a wide sliding frame');
+      if (to - start > MAX_REPEATED_ROWS) throw new Unsupported('a SUM of DOUBLE values over a wide sliding frame');
       from = start;
       to = start;
       sum = 0;
     }
     for (; to < ends[row]!; to++) sum += values[to] || 0;
-    if (!Number.isFinite(sum)) throw new Unfit('a DOUBLE out of range');
+    if (!Number.isFinite(sum)) throw new Unsupported('a DOUBLE out of range');
     sums[row] = counts[row] === 0 ? Number.NaN : sum;
   }
   return sums;

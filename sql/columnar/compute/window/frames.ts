@@ -2,9 +2,9 @@
 
 import { compileExpression, type EvaluationContext, type FieldType } from '../../../../engine/index.ts';
 import type { FrameBound, WindowFrame } from '../../../planning/plan/logical-plan.ts';
-import { Unfit } from '../form.ts';
+import { Unsupported } from '../form.ts';
 import type { ComputedColumn } from '../pipeline/buffers.ts';
-import { nullsFirstOrder } from '../sort/place-order.ts';
+import { nullsFirstOrder } from '../sort/id-order.ts';
 
 export interface WindowKey extends ComputedColumn {
   readonly type: FieldType;
@@ -19,7 +19,7 @@ export interface Ranges {
 /** Sets `changes[row]` to 1 where a key differs from that of the row before. */
 export function markChanges(keys: readonly WindowKey[], changes: Uint8Array): void {
   for (const { shape, values, type } of keys) {
-    const compare = shape.form.kind === 'place' ? nullsFirstOrder(shape.form.values, type) : undefined;
+    const compare = shape.form.kind === 'id' ? nullsFirstOrder(shape.form.values, type) : undefined;
     for (let row = 1; row < changes.length; row++) {
       const before = values[row - 1]!;
       const own = values[row]!;
@@ -60,11 +60,11 @@ export function framesOf(
         return isEnd ? peers.ends : peers.starts;
       case 'rows': {
         const count = Number(compileExpression(bound.count).evaluateRow([], evaluation) ?? -1);
-        if (!Number.isInteger(count) || count < 0) throw new Unfit('the frame is invalid');
+        if (!Number.isInteger(count) || count < 0) throw new Unsupported('the frame is invalid');
         return shifted(partitions, bound.sign * count + (isEnd ? 1 : 0));
       }
       case 'range':
-        throw new Unfit('the frame has a RANGE offset');
+        throw new Unsupported('the frame has a RANGE offset');
     }
   };
   return { starts: boundary(frame.start, false), ends: boundary(frame.end, true) };

@@ -8,10 +8,10 @@ import {
   type WindowDescriptor,
 } from '../../../../engine/index.ts';
 import type { WindowFrame } from '../../../planning/plan/logical-plan.ts';
-import { boxOf, type Form, NO_PLACE, Unfit } from '../form.ts';
+import { boxOf, type Form, NO_ID, Unsupported } from '../form.ts';
 import { averagesOf, exactColumn, integersOf } from '../groups/exact-results.ts';
 import { type ComputedColumn, withActualBounds } from '../pipeline/buffers.ts';
-import { ranksIn } from '../sort/place-order.ts';
+import { ranksIn } from '../sort/id-order.ts';
 import { INT, isSameForm, REAL } from '../terms/term-code.ts';
 import { countsOver, exactSums, extremeRows, realSums } from './aggregates.ts';
 import type { Ranges } from './frames.ts';
@@ -55,7 +55,7 @@ export function rowArgumentsOf({ name, args }: WindowDescriptor): readonly Expre
   return RANKING.has(name) ? [] : args.filter((_, a) => a !== 1);
 }
 
-/** `columns` holds the values of `rowArgumentsOf`. Throws Unfit for an invalid argument, which rows then report. */
+/** `columns` holds the values of `rowArgumentsOf`. Throws Unsupported for an invalid argument, which rows then report. */
 export function windowColumn(
   call: WindowDescriptor,
   columns: readonly ComputedColumn[],
@@ -66,12 +66,12 @@ export function windowColumn(
   if (RANKING.has(name)) return ranking(call, rows);
   const [column, otherwise] = columns;
   if (name === 'count') return numbers(INT, countsOver(column, frames));
-  if (column === undefined) throw new Unfit(`${name} without an argument`);
+  if (column === undefined) throw new Unsupported(`${name} without an argument`);
   if (PICKING.has(name)) return picked(column, pickedRows(call, rows), otherwise);
   const { form } = column.shape;
   if (name === 'min' || name === 'max') {
     const ranks =
-      form.kind === 'place'
+      form.kind === 'id'
         ? ranksIn(form.values, column.values.subarray(0, count), args[0]!.type, rows.memory)
         : column.values;
     return picked(column, extremeRows({ shape: column.shape, values: ranks }, frames, name === 'min' ? -1 : 1));
@@ -91,7 +91,7 @@ function summed(
   else if (type.class === 'decimal') {
     const integers = integersOf(column, args[0]!.type, count, memory);
     sums = exactColumn({ ...integers, limbs: integers.limbs.map((limb) => exactSums(limb, frames, counts)) }, memory);
-  } else throw new Unfit(`the ${name.toUpperCase()} argument has an unsupported encoding`);
+  } else throw new Unsupported(`the ${name.toUpperCase()} argument has an unsupported encoding`);
   return name === 'avg' ? averagesOf(sums, counts, count, { summed: args[0]!.type, type }, memory) : sums;
 }
 
@@ -101,7 +101,7 @@ function numbers(form: Form, values: Int32Array | Float64Array): ComputedColumn 
 
 function constantOf(arg: Expression | undefined, least: number, { evaluation }: WindowRows): number {
   const number = arg === undefined ? 1 : Number(compileExpression(arg).evaluateRow([], evaluation) ?? -1);
-  if (!Number.isInteger(number) || number < least) throw new Unfit('the window function has an invalid argument');
+  if (!Number.isInteger(number) || number < least) throw new Unsupported('the window function has an invalid argument');
   return number;
 }
 
@@ -161,12 +161,11 @@ function picked({ shape, values }: ComputedColumn, sources: Int32Array, otherwis
     const [own, other] = [boxOf(form), boxOf(otherwise.shape.form)];
     const at = (row: number) => (sources[row]! < 0 ? other(otherwise.values[row]!) : own(values[sources[row]!]!));
     return {
-      shape: { form: { kind: 'place', values: { size: count, at } }, nullable: true, least: NO_PLACE, greatest: count },
-      values: sources.map((_, row) => (at(row) === null ? NO_PLACE : row)),
+      shape: { form: { kind: 'id', values: { size: count, at } }, nullable: true, least: NO_ID, greatest: count },
+      values: sources.map((_, row) => (at(row) === null ? NO_ID : row)),
     };
   }
-  const [result, missing] =
-    form.kind === 'place' ? [new Int32Array(count), NO_PLACE] : [new Float64Array(count), Number.NaN];
+  const [result, missing] = form.kind === 'id' ? [new Int32Array(count), NO_ID] : [new Float64Array(count), Number.NaN];
   for (let row = 0; row < count; row++) {
     const source = sources[row]!;
     result[row] = source >= 0 ? values[source]! : otherwise === undefined ? missing : otherwise.values[row]!;

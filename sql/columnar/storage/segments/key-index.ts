@@ -36,22 +36,22 @@ interface Directory {
 interface Page {
   readonly keys: KeyList;
   /** The row of each key. */
-  readonly places: Int32Array;
+  readonly rows: Int32Array;
 }
 
 /** Of several versions with one key, the live one is sorted first, which is where a lookup finds it. */
-export function writeKeys(chunks: ChunkWriter, keys: KeyList, isLive: (place: number) => boolean): StoredKeys {
+export function writeKeys(chunks: ChunkWriter, keys: KeyList, isLive: (row: number) => boolean): StoredKeys {
   const order = new Int32Array(keys.length);
-  for (let place = 0; place < order.length; place++) order[place] = place;
+  for (let row = 0; row < order.length; row++) order[row] = row;
   let sorted = keys;
   let bloom: Int32Array = new Int32Array(0);
   if (!keys.isAscending()) {
-    const texts = Array.from(order, (place) => keys.keyAt(place));
+    const texts = Array.from(order, (row) => keys.keyAt(row));
     order.sort((a, b) => (texts[a] === texts[b] ? +isLive(b) - +isLive(a) : texts[a]! < texts[b]! ? -1 : 1));
-    const isUnique = order.every((place, at) => at === 0 || !isLive(place) || texts[place] !== texts[order[at - 1]!]);
+    const isUnique = order.every((row, at) => at === 0 || !isLive(row) || texts[row] !== texts[order[at - 1]!]);
     assert(isUnique, 'a key has at most one live row');
     sorted = new KeyList();
-    for (const place of order) sorted.addFrom(keys, place);
+    for (const row of order) sorted.addFrom(keys, row);
     bloom = bloomOf(texts);
   }
   const lastKeys = new KeyList();
@@ -170,7 +170,7 @@ export class KeyIndex {
       if (page === undefined || number !== pageNumber) page = this.#cachedPage(directory, number);
       pageNumber = number;
       const at = page.keys.lowerBound(key);
-      return page.keys.compare(at, key) === 0 ? page.places[at]! : NO_ROW;
+      return page.keys.compare(at, key) === 0 ? page.rows[at]! : NO_ROW;
     };
   }
 
@@ -180,9 +180,9 @@ export class KeyIndex {
     const pages = Array.from({ length: directory.lastKeys.length }, (_, number) => this.#readPage(directory, number));
     assert(pages.reduce((sum, page) => sum + page.keys.length, 0) === length, 'the index has a key for each row');
     const ranks = new Int32Array(length);
-    const pageRows = pages[0]!.places.length;
-    for (const [number, { places }] of pages.entries()) {
-      for (let i = 0; i < places.length; i++) ranks[places[i]!] = number * pageRows + i;
+    const pageRows = pages[0]!.rows.length;
+    for (const [number, { rows }] of pages.entries()) {
+      for (let i = 0; i < rows.length; i++) ranks[rows[i]!] = number * pageRows + i;
     }
     const keys = new KeyList();
     for (const rank of ranks) keys.addFrom(pages[Math.floor(rank / pageRows)]!.keys, rank % pageRows);
@@ -211,13 +211,13 @@ export class KeyIndex {
     const cached = cache.get(slot);
     if (cached !== undefined) return cached;
     const page = this.#readPage(directory, number);
-    return cache.offer(slot, page, page.keys.size + page.places.byteLength);
+    return cache.offer(slot, page, page.keys.size + page.rows.byteLength);
   }
 
   #readPage({ extents }: Directory, number: number): Page {
     const at = 3 * number;
     const extent = { offset: extents[at]!, length: extents[at + 1]!, checksum: extents[at + 2]! };
     const reader = readChunk(this.#file, extent, this.#access);
-    return { keys: decodeKeys(reader), places: decodeArray(reader) as Int32Array };
+    return { keys: decodeKeys(reader), rows: decodeArray(reader) as Int32Array };
   }
 }

@@ -36,7 +36,7 @@ export function releaseCache({ kilobytes }: CacheBudget, index: number): void {
   Atomics.store(kilobytes, 2 * index + 1, 0);
 }
 
-/** The place of one value, which remembers its last use after the value is evicted. */
+/** The entry for one value, which remembers its last use after the value is evicted. */
 export class CacheSlot<T> {
   value: T | undefined;
   bytes = 0;

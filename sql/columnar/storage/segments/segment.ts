@@ -64,7 +64,7 @@ export class SegmentWriter {
     this.#columns.push({ id, ...extent, ...layout!, summary: stored });
   }
 
-  addKeys(keys: KeyList, isLive: (place: number) => boolean): void {
+  addKeys(keys: KeyList, isLive: (row: number) => boolean): void {
     assert(keys.length === this.#length, 'a segment has one key for each row');
     this.#keys = writeKeys(this.#chunks, keys, isLive);
   }
@@ -82,7 +82,7 @@ export function encodeContents(
   contents: BlockContents,
   columns: readonly ColumnId[],
   codec: ValueCodec,
-  isLive: ((place: number) => boolean) | undefined,
+  isLive: ((row: number) => boolean) | undefined,
 ): EncodedSegment {
   const writer = new SegmentWriter(contents.length, codec);
   for (const id of columns) writer.addColumn(id, contents.part(id)!, contents.summary(id)!);

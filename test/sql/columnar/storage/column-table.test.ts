@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { SeededRandom, type Ts } from '../../../../base/index.ts';
 import { DateTime, type Datum, Decimal, fieldTypes, Json } from '../../../../engine/index.ts';
-import { ColumnTable, CopyOutdated } from '../../../../sql/columnar/storage/column-table.ts';
+import { ColumnTable, ReplicaOutdated } from '../../../../sql/columnar/storage/column-table.ts';
 import type { CommittedChange } from '../../../../tikv-lite/index.ts';
 import { changeOf, follow, memoryStorage, replicaOf, rowsOf, tableOf, ts } from './small-tables.ts';
 
@@ -64,7 +64,7 @@ describe('columnar copies', () => {
         follow(copy, ready);
         if (seed > 1 && random.below(2) === 0) copy.flush();
         copy.resolve(ts(at));
-        copy.tidy();
+        copy.compact();
       }
       follow(copy, told);
       copy.resolve(ts(120));
@@ -100,7 +100,7 @@ describe('columnar copies', () => {
       copy.resolve(at);
     }
     const early = ts(49 * 5000);
-    while (copy.tidy());
+    while (copy.compact());
     const { blocks } = copy.view(ts(250_000))!;
     assert.ok(blocks.reduce((sum, { length }) => sum + length, 0) < 100_000, 'most of 150,000 versions are gone');
     for (const [at, round] of [
@@ -139,7 +139,7 @@ describe('columnar copies', () => {
     );
     const seen = [3, 6].map((at) => rowsOf(copy.view(ts(at)), table));
     assert.equal(copy.view(ts(6))!.blocks.length, 6);
-    while (copy.tidy());
+    while (copy.compact());
     assert.equal(copy.view(ts(6))!.blocks.length, 2, 'one sealed block, and the open one');
     assert.deepEqual(
       [3, 6].map((at) => rowsOf(copy.view(ts(at)), table)),
@@ -181,7 +181,7 @@ describe('columnar copies', () => {
     ]);
     const late = replicaOf(before, ts(0));
     follow(late, [changeOf(after, 2, [2, 'two'], ts(2))]);
-    assert.throws(() => late.resolve(ts(2)), CopyOutdated);
-    assert.throws(() => late.define(tableOf([fieldTypes.double()])), CopyOutdated);
+    assert.throws(() => late.resolve(ts(2)), ReplicaOutdated);
+    assert.throws(() => late.define(tableOf([fieldTypes.double()])), ReplicaOutdated);
   });
 });

@@ -5,8 +5,8 @@ import type { ColumnPart } from '../../storage/column.ts';
 import { limbCountOf, readLimbs, writeLimbs } from '../../storage/limbs.ts';
 import { fromInteger, hasUnsignedLimbs, type NumberForm, numberFormOf, toInteger } from '../../storage/number-form.ts';
 import type { BlockView } from '../../storage/table-view.ts';
-import { BLOCK_PLACES, type ColumnReader, PLACE_BITS, RECENT_BLOCKS, RecentBlocks } from '../column-reader.ts';
-import { NO_PLACE, type Places } from '../form.ts';
+import { BLOCK_IDS, type ColumnReader, ID_BITS, RECENT_BLOCKS, RecentBlocks } from '../column-reader.ts';
+import { NO_ID, type ValuePool } from '../form.ts';
 import type { KernelWriter } from '../kernel.ts';
 
 /** The limbs are in two's complement, least significant first. */
@@ -17,7 +17,7 @@ export interface WideShape {
   readonly isUnsigned: boolean;
 }
 
-export abstract class WidePlaces implements Places, WideShape {
+export abstract class WidePool implements ValuePool, WideShape {
   readonly size = Number.POSITIVE_INFINITY;
   readonly form: NumberForm;
   readonly limbCount: number;
@@ -39,18 +39,18 @@ export abstract class WidePlaces implements Places, WideShape {
     this.#limbs = new Int32Array(limbCount);
   }
 
-  /** Returns limb `k` as a signed 32-bit integer. The result for NO_PLACE is 0. */
-  abstract limb(place: number, k: number): number;
+  /** Returns limb `k` as a signed 32-bit integer. The result for NO_ID is 0. */
+  abstract limb(id: number, k: number): number;
 
-  /** Returns limb `k` of each of the places. Reading many at once lets their cache misses overlap. */
-  limbsAt(places: Int32Array | Float64Array, k: number): Int32Array {
-    const found = new Int32Array(places.length);
-    for (let i = 0; i < found.length; i++) found[i] = this.limb(places[i]!, k);
+  /** Returns limb `k` of each of the ids. Reading many at once lets their cache misses overlap. */
+  limbsAt(ids: Int32Array | Float64Array, k: number): Int32Array {
+    const found = new Int32Array(ids.length);
+    for (let i = 0; i < found.length; i++) found[i] = this.limb(ids[i]!, k);
     return found;
   }
 
-  at(place: number): Datum {
-    for (let k = 0; k < this.limbCount; k++) this.#limbs[k] = this.limb(place, k);
+  at(id: number): Datum {
+    for (let k = 0; k < this.limbCount; k++) this.#limbs[k] = this.limb(id, k);
     return this.#toValue(readLimbs(this, this.#limbs, 0, 1));
   }
 
@@ -64,24 +64,24 @@ export abstract class WidePlaces implements Places, WideShape {
     return 0;
   }
 
-  /** Records that the loop has the limbs of the place in the variable `place` at hand, and need not look them up. */
-  setLoaded(writer: KernelWriter, place: string, limbs: readonly string[]): void {
-    this.#loaded.set(writer, (this.#loaded.get(writer) ?? new Map()).set(place, limbs));
+  /** Records that the loop has the limbs of the id in the variable `id` at hand, and need not look them up. */
+  setLoaded(writer: KernelWriter, id: string, limbs: readonly string[]): void {
+    this.#loaded.set(writer, (this.#loaded.get(writer) ?? new Map()).set(id, limbs));
   }
 
-  /** Returns code for each limb of a place. The lowest 32 bits of each result count. */
-  limbsOf(writer: KernelWriter, place: string): readonly string[] {
-    const loaded = this.#loaded.get(writer)?.get(place);
+  /** Returns code for each limb of an id. The lowest 32 bits of each result count. */
+  limbsOf(writer: KernelWriter, id: string): readonly string[] {
+    const loaded = this.#loaded.get(writer)?.get(id);
     if (loaded !== undefined) return loaded;
     const values = writer.constant(this, 'limbs', () => this);
-    return Array.from({ length: this.limbCount }, (_, k) => `${values}.limb(${place}, ${k})`);
+    return Array.from({ length: this.limbCount }, (_, k) => `${values}.limb(${id}, ${k})`);
   }
 }
 
 const FIRST_VALUES = 256;
 
 /** A growing list of wide numbers. */
-export class WideList extends WidePlaces {
+export class WideList extends WidePool {
   /** The limbs of each value are adjacent. Adding a value may replace the array. */
   limbs: Int32Array = new Int32Array(0);
   count = 0;
@@ -92,18 +92,18 @@ export class WideList extends WidePlaces {
     this.#memory = memory;
   }
 
-  limb(place: number, k: number): number {
-    return place < 0 ? 0 : this.limbs[place * this.limbCount + k]!;
+  limb(id: number, k: number): number {
+    return id < 0 ? 0 : this.limbs[id * this.limbCount + k]!;
   }
 
-  override limbsAt(places: Int32Array | Float64Array, k: number): Int32Array {
+  override limbsAt(ids: Int32Array | Float64Array, k: number): Int32Array {
     const { limbs, limbCount } = this;
-    const found = new Int32Array(places.length);
-    for (let i = 0; i < found.length; i++) if (places[i]! >= 0) found[i] = limbs[places[i]! * limbCount + k]!;
+    const found = new Int32Array(ids.length);
+    for (let i = 0; i < found.length; i++) if (ids[i]! >= 0) found[i] = limbs[ids[i]! * limbCount + k]!;
     return found;
   }
 
-  /** Returns the place for one more value, whose limbs the caller writes. Throws error 1037 above the memory quota. */
+  /** Returns the id for one more value, whose limbs the caller writes. Throws error 1037 above the memory quota. */
   add(): number {
     if (this.count * this.limbCount === this.limbs.length) {
       const length = Math.max(FIRST_VALUES * this.limbCount, 2 * this.limbs.length);
@@ -116,8 +116,8 @@ export class WideList extends WidePlaces {
   }
 }
 
-/** A column in which some block has wide values. A place is the position of a row. */
-class WideColumn extends WidePlaces {
+/** A column in which some block has wide values. An id is the position of a row. */
+class WideColumn extends WidePool {
   readonly hasManyBlocks: boolean;
   readonly #parts: RecentBlocks<ColumnPart | undefined>;
   /** The last block that was read and stores all limbs. */
@@ -135,16 +135,16 @@ class WideColumn extends WidePlaces {
     writeLimbs(missing, shape.limbCount, this.missing, 0, 1);
   }
 
-  limb(place: number, k: number): number {
-    if (place < 0) return 0;
-    const row = place & (BLOCK_PLACES - 1);
-    if (place >>> PLACE_BITS === this.#lastBlock) return this.#lastLimbs[k * this.#lastStride + row]!;
-    const part = this.#parts.get(place >>> PLACE_BITS);
+  limb(id: number, k: number): number {
+    if (id < 0) return 0;
+    const row = id & (BLOCK_IDS - 1);
+    if (id >>> ID_BITS === this.#lastBlock) return this.#lastLimbs[k * this.#lastStride + row]!;
+    const part = this.#parts.get(id >>> ID_BITS);
     if (part?.kind === 'numbers') return Math.floor(part.values[row]! / 2 ** (32 * k)) | 0;
     if (part?.kind !== 'wide') return this.missing[k]!;
     const stride = part.limbs.length / part.limbCount;
     if (part.limbCount === this.limbCount) {
-      this.#lastBlock = place >>> PLACE_BITS;
+      this.#lastBlock = id >>> ID_BITS;
       this.#lastLimbs = part.limbs;
       this.#lastStride = stride | 0;
     }
@@ -173,7 +173,7 @@ export function wideReader(column: ColumnInfo, blocks: readonly BlockView[]): Co
   values.topGreatest = Math.min(values.topGreatest, Math.floor(greatest / unit) + 1);
   const nullable = (parts.length < all.length && value === null) || parts.some(({ hasNulls }) => hasNulls);
   return {
-    shape: { form: { kind: 'place', values }, nullable, least: NO_PLACE, greatest: blocks.length * BLOCK_PLACES },
+    shape: { form: { kind: 'id', values }, nullable, least: NO_ID, greatest: blocks.length * BLOCK_IDS },
     inBlock: (block) => {
       const part = block.part(column.id);
       if (part?.kind !== 'numbers' && part?.kind !== 'wide') return { loading: 'missing' };
@@ -183,11 +183,11 @@ export function wideReader(column: ColumnInfo, blocks: readonly BlockView[]): Co
       return { loading: `${part.values.constructor.name}${suffix}`, values: part.values, nulls };
     },
     load: (writer, loading, arrays) => {
-      if (loading === 'missing') return value === null ? `${NO_PLACE}` : 'base + i';
+      if (loading === 'missing') return value === null ? `${NO_ID}` : 'base + i';
       const row = '(base + i) | 0';
-      const place = writer.bind(loading.endsWith('null') ? `${arrays.nulls()}[i] === 1 ? ${NO_PLACE} : ${row}` : row);
-      values.setLoaded(writer, place, limbsInBlock(writer, arrays.values(), Number.parseInt(loading, 10), limbCount));
-      return place;
+      const id = writer.bind(loading.endsWith('null') ? `${arrays.nulls()}[i] === 1 ? ${NO_ID} : ${row}` : row);
+      values.setLoaded(writer, id, limbsInBlock(writer, arrays.values(), Number.parseInt(loading, 10), limbCount));
+      return id;
     },
   };
 }

@@ -2,10 +2,10 @@
 
 import type { Datum, MemoryTracker } from '../../../../engine/index.ts';
 import { entryAt, type TextEntries } from '../../storage/dictionary.ts';
-import { BLOCK_PLACES, PLACE_BITS } from '../column-reader.ts';
-import type { Places } from '../form.ts';
+import { BLOCK_IDS, ID_BITS } from '../column-reader.ts';
+import type { ValuePool } from '../form.ts';
 
-/** The strings of consecutive places. Place p is entry p − `first`. */
+/** The strings of consecutive ids. Id p is entry p − `first`. */
 export class TextRun implements TextEntries {
   readonly first: number;
   count: number;
@@ -71,30 +71,30 @@ export function haveSameBytes(one: TextRun, oneEntry: number, other: TextRun, ot
   return commonPrefix(one, oneEntry, other, otherEntry) === length;
 }
 
-export abstract class TextPlaces implements Places {
+export abstract class TextPool implements ValuePool {
   abstract readonly size: number;
 
-  /** Returns the run that contains the place. The caller must not keep many runs, because each may retain a block. */
-  abstract runOf(place: number): TextRun;
+  /** Returns the run that contains the id. The caller must not keep many runs, because each may retain a block. */
+  abstract runOf(id: number): TextRun;
 
-  at(place: number): Datum {
-    const run = this.runOf(place);
-    return entryAt(run, place - run.first);
+  at(id: number): Datum {
+    const run = this.runOf(id);
+    return entryAt(run, id - run.first);
   }
 
-  /** Returns the length in UTF-8, or NaN for NO_PLACE. */
-  byteLength(place: number): number {
-    if (place < 0) return Number.NaN;
-    const { ends, first } = this.runOf(place);
-    return ends[place - first + 1]! - ends[place - first]!;
+  /** Returns the length in UTF-8, or NaN for NO_ID. */
+  byteLength(id: number): number {
+    if (id < 0) return Number.NaN;
+    const { ends, first } = this.runOf(id);
+    return ends[id - first + 1]! - ends[id - first]!;
   }
 
-  /** Returns the number of characters, or NaN for NO_PLACE. */
-  characterLength(place: number): number {
-    if (place < 0) return Number.NaN;
-    const { bytes, ends, first, encoding } = this.runOf(place);
-    const start = ends[place - first]!;
-    const end = ends[place - first + 1]!;
+  /** Returns the number of characters, or NaN for NO_ID. */
+  characterLength(id: number): number {
+    if (id < 0) return Number.NaN;
+    const { bytes, ends, first, encoding } = this.runOf(id);
+    const start = ends[id - first]!;
+    const end = ends[id - first + 1]!;
     if (encoding !== 'utf8') return end - start;
     let count = 0;
     for (let at = start; at < end; at++) count += +((bytes[at]! & 0xc0) !== 0x80);
@@ -108,7 +108,7 @@ const FIRST_ENTRIES = 64;
 const SHORT_BYTES = 256;
 
 /** A growing list of copied strings, for values that must outlive their block. */
-export class TextList extends TextPlaces {
+export class TextList extends TextPool {
   readonly size = Number.POSITIVE_INFINITY;
   readonly #runs: TextRun[] = [];
   readonly #encoding: TextEntries['encoding'];
@@ -121,15 +121,15 @@ export class TextList extends TextPlaces {
     this.memory = memory;
   }
 
-  runOf(place: number): TextRun {
-    return this.#runs[place >>> PLACE_BITS]!;
+  runOf(id: number): TextRun {
+    return this.#runs[id >>> ID_BITS]!;
   }
 
-  /** Appends a copy of the entry and returns its place. Throws error 1037 if the memory quota is exceeded. */
+  /** Appends a copy of the entry and returns its id. Throws error 1037 if the memory quota is exceeded. */
   append(from: TextRun, entry: number): number {
     const start = from.ends[entry]!;
     const length = from.ends[entry + 1]! - start;
-    const run = this.#runs[this.count >>> PLACE_BITS] ?? this.#addRun();
+    const run = this.#runs[this.count >>> ID_BITS] ?? this.#addRun();
     const to = run.ends[run.count]!;
     if (to + length > run.bytes.length || run.count + 1 === run.ends.length) this.#grow(run, to, length);
     if (length > SHORT_BYTES) from.bytes.copy(run.bytes, to, start, start + length);
@@ -147,7 +147,7 @@ export class TextList extends TextPlaces {
   #addRun(): TextRun {
     const last = this.#runs.at(-1);
     const size = last === undefined ? FIRST_BYTES : Math.ceil(last.ends[last.count]! * 1.1);
-    const entries = last === undefined ? FIRST_ENTRIES : BLOCK_PLACES + 1;
+    const entries = last === undefined ? FIRST_ENTRIES : BLOCK_IDS + 1;
     this.memory.consume(size + 4 * entries);
     const arrays = { bytes: Buffer.allocUnsafeSlow(size), ends: new Uint32Array(entries) };
     const run = new TextRun(this.count, { count: 0, ...arrays, encoding: this.#encoding }, false);
@@ -162,7 +162,7 @@ export class TextList extends TextPlaces {
       run.resize(size, used);
     }
     if (run.count + 1 === run.ends.length) {
-      const ends = new Uint32Array(Math.min(4 * run.ends.length, BLOCK_PLACES + 1));
+      const ends = new Uint32Array(Math.min(4 * run.ends.length, BLOCK_IDS + 1));
       this.memory.consume(ends.byteLength - run.ends.byteLength);
       ends.set(run.ends);
       run.ends = ends;
@@ -172,25 +172,25 @@ export class TextList extends TextPlaces {
 
 /** Gives access to the bytes of any list of strings. Those that are not stored as bytes are encoded one at a time. */
 export class TextCursor {
-  readonly #places: Places;
-  readonly #texts: TextPlaces | undefined;
+  readonly #pool: ValuePool;
+  readonly #texts: TextPool | undefined;
   #single: TextRun | undefined;
-  /** The entry of the last place that was sought. */
+  /** The entry of the last id that was sought. */
   entry = 0;
 
-  constructor(places: Places) {
-    this.#places = places;
-    this.#texts = places instanceof TextPlaces ? places : undefined;
+  constructor(pool: ValuePool) {
+    this.#pool = pool;
+    this.#texts = pool instanceof TextPool ? pool : undefined;
   }
 
   /** The result is valid until the next call. */
-  seek(place: number): TextRun {
+  seek(id: number): TextRun {
     if (this.#texts !== undefined) {
-      const run = this.#texts.runOf(place);
-      this.entry = place - run.first;
+      const run = this.#texts.runOf(id);
+      this.entry = id - run.first;
       return run;
     }
-    const value = this.#places.at(place) as string | Uint8Array;
+    const value = this.#pool.at(id) as string | Uint8Array;
     this.#single = this.#single?.hold(value) ?? TextRun.of(value);
     return this.#single;
   }
