@@ -48,9 +48,19 @@ class NodePlanner extends ExchangePlanner {
   }
 
   gather(plan: PhysicalPlan): Gathered {
-    const gathered = this.#gathered.get(plan) ?? this.#onNodes(plan) ?? this.#inOneProcess(withVolatileFilter(plan));
+    const gathered = this.#gathered.get(plan) ?? this.#choose(plan);
     this.#gathered.set(plan, gathered);
     return gathered;
+  }
+
+  #choose(plan: PhysicalPlan): Gathered {
+    const onNodes = this.#onNodes(plan);
+    if (onNodes === undefined) return this.#inOneProcess(withVolatileFilter(plan));
+    const [input] = physicalChildren(plan);
+    if (input === undefined || this.gather(input).plan.kind === 'exchange') return onNodes;
+    // The input is cheapest when one process merges it. Keeping it on the nodes may mean broadcasting a large table.
+    const merged = this.#inOneProcess(plan);
+    return merged.cost < onNodes.cost ? merged : onNodes;
   }
 
   #onNodes(plan: PhysicalPlan): Gathered | undefined {

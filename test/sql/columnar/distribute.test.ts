@@ -1,0 +1,34 @@
+/** Tests which rows the plans for columnar nodes send. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type Expression, fieldTypes } from '../../../engine/index.ts';
+import { distribute } from '../../../sql/columnar/nodes/distribute.ts';
+import { type PhysicalPlan, physicalChildren } from '../../../sql/planning/plan/physical-plan.ts';
+
+const type = fieldTypes.bigint();
+const column = (index: number): Expression => ({ kind: 'column', index, type }) as Expression;
+
+function operator(kind: PhysicalPlan['kind'], width: number, estimatedRows: number, rest: object): PhysicalPlan {
+  const columns = Array.from({ length: width }, (_, uid) => ({ uid, type }));
+  return { kind, columns, estimatedRows, ...rest } as unknown as PhysicalPlan;
+}
+
+/** Scans a table of two columns that is sharded by the first. */
+function scan(rows: number): PhysicalPlan {
+  const indexes = [{ primary: true, columns: [{ columnOffset: 0 }] }];
+  const table = { pkIsHandle: true, indexes, columns: [{ type, offset: 0 }] };
+  return operator('scan', 2, rows, { table, isColumnar: true, offsets: [0, 1], conditions: [] });
+}
+
+function rowsSent(plan: PhysicalPlan): number[] {
+  return [...(plan.kind === 'exchange' ? [plan.estimatedRows] : []), ...physicalChildren(plan).flatMap(rowsSent)];
+}
+
+test('a large table is not broadcast to keep an aggregation on the nodes', () => {
+  const sides = { left: scan(1_000_000), right: scan(100), leftKeys: [column(0)], rightKeys: [column(1)] };
+  const join = operator('hash-join', 4, 100, { type: 'inner', ...sides, conditions: [] });
+  const groups = operator('aggregate', 1, 50, { child: join, groupBy: [column(2)], aggregates: [] });
+  const plan = operator('project', 1, 50, { child: groups, expressions: [column(0)] });
+  assert.deepEqual(rowsSent(distribute({ plan, initial: [], slotCount: 0 }, 3).plan), [50, 100]);
+});
