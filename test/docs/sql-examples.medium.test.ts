@@ -77,7 +77,7 @@ describe('the SQL examples of the manual', () => {
     const empty = await startServer();
     try {
       const connection = await connect(empty);
-      await run(connection, sql).finally(() => connection.end());
+      await run(connection, sql).finally(() => connection.destroy());
     } finally {
       await empty.stop();
     }
@@ -104,7 +104,7 @@ describe('the SQL examples of the manual', () => {
       try {
         await runPage(page, connection);
       } finally {
-        await run(connection, FIXTURES[page]?.cleanup ?? 'DO 0').finally(() => connection.end());
+        await run(connection, FIXTURES[page]?.cleanup ?? 'DO 0').finally(() => connection.destroy());
       }
     });
   }
