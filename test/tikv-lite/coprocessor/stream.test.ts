@@ -1,4 +1,5 @@
 /** Tests coprocessor DAG requests over many regions: paging, row order and lock conflicts. */
+import type { Ts } from '../../../base/index.ts';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Key, KeyRange, TableId } from '../../../base/index.ts';
@@ -54,8 +55,8 @@ function selecting(executors: readonly DagExecutor[], reverse = false, ranges?: 
   return { dag, ranges: ranges ?? [recordRange(id)], parameters: [], settings, evaluation, warn: () => undefined };
 }
 
-async function rowsOf(cluster: Cluster, request: DagSelect): Promise<unknown[][]> {
-  const snapshot = cluster.storage.snapshot(await cluster.now());
+async function rowsOf(cluster: Cluster, request: DagSelect, ts?: Ts): Promise<unknown[][]> {
+  const snapshot = cluster.storage.snapshot(ts ?? (await cluster.now()));
   const stream = snapshot.select!(request)!;
   const rows: unknown[][] = [];
   for (;;) {
@@ -123,4 +124,27 @@ test('locks of a crashed commit are settled on the way', async () => {
   const counts = await rowsOf(cluster, selecting([COUNT]));
   const total = counts.reduce((sum, [count]) => sum + Number(count), 0);
   assert.ok(total === ROWS || total === ROWS - 600, `all or nothing of the commit: ${total}`);
+});
+
+test('cached rows are decoded in one batch, without deleted rows and without writes after the snapshot', async () => {
+  const cluster = await openCluster({ isCached: true });
+  const change = async (from: number, to: number, isDeletion = false) => {
+    const txn = await cluster.begin('optimistic');
+    for (let row = from; row < to; row++) {
+      if (isDeletion) txn.delete(keyAt(row));
+      else txn.put(keyAt(row), encoder.encode([row % 10], zone));
+    }
+    await cluster.world.settle(Promise.resolve(txn.commit()));
+    return cluster.now();
+  };
+  const filledTs = await change(0, 200);
+  const snapshot = cluster.storage.snapshot(filledTs);
+  const scanner = snapshot.scan(recordRange(id), {});
+  while ((await scanner.next(50)).length > 0);
+  assert.equal((await snapshot.select!(selecting([]))!.next())?.length, 200);
+  await change(20, 200, true);
+  assert.deepEqual(await rowsOf(cluster, selecting([])), all.slice(0, 20));
+  assert.deepEqual(await rowsOf(cluster, selecting([]), filledTs), all.slice(0, 200));
+  await change(0, 20, true);
+  assert.deepEqual(await rowsOf(cluster, selecting([COUNT])), []);
 });
