@@ -1,6 +1,6 @@
 /**
  * The project's rules that no linter knows: the layers of `layers.mjs`, no clock, timers or randomness outside the
- * adapters, the sizes of files and READMEs, and no broken links in the Markdown files.
+ * adapters, one mechanism for each job, the sizes of files and READMEs, and no broken links in the Markdown files.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
@@ -55,6 +55,30 @@ const impure = [
   [/\bMath\.random\s*\(/, 'Math.random'],
   [/\bset(Timeout|Interval|Immediate)\s*\(/, 'a timer'],
   [/\bprocess\.(nextTick|hrtime)\b/, 'process.nextTick or hrtime'],
+];
+/** Jobs that have one mechanism: a pattern that reveals a second one, the remedy, and the places that may match. */
+const SINGLE_MECHANISMS = [
+  {
+    pattern: /\.replace(All)?\(.*, ('``'|"''"|"\\\\'")\)/,
+    remedy: 'quote SQL names and strings with parser/quoting.ts',
+    allowed: ['parser/quoting.ts'],
+  },
+  {
+    pattern: /if \(([\w.#]+)\.size >=? (?!0\))[^\n]*\s+\1\.clear\(\)/,
+    remedy: 'use LruCache instead of clearing a full map',
+    // Eviction could drop a table map that the current statement still needs.
+    allowed: ['binlog/replay/stream-decoder.ts'],
+  },
+  {
+    pattern: /\bisTikv\b/,
+    remedy: 'ask for a capability of the storage (sql/schema/catalog/storage-capabilities.ts)',
+    within: ['sql'],
+    allowed: [
+      'sql/schema/catalog/storage-capabilities.ts',
+      'sql/schema/catalog/bounded-storage.ts',
+      'sql/schema/temporary/routed-storage.ts',
+    ],
+  },
 ];
 /** Packages that only tests, benchmarks and scripts may use. Any other imported package is bundled into the release. */
 const NOT_SHIPPED = ['fast-check', 'node-sql-parser', 'protobufjs', 'rolldown', 'ts-proto', 'typescript'];
@@ -119,6 +143,12 @@ function checkInputOutput(path, code) {
   }
 }
 
+function checkMechanisms(path, code) {
+  for (const { pattern, remedy, within = Object.keys(TOP_LEVEL_IMPORTS), allowed } of SINGLE_MECHANISMS) {
+    if (isWithin(path, within) && !isWithin(path, allowed) && pattern.test(code)) problems.push(`${path}: ${remedy}`);
+  }
+}
+
 const imports = new Map();
 for (const layer of [...Object.keys(TOP_LEVEL_IMPORTS), 'test', 'bench']) {
   const folder = join(root, layer);
@@ -134,6 +164,7 @@ for (const layer of [...Object.keys(TOP_LEVEL_IMPORTS), 'test', 'bench']) {
     if (lines > MAX_LINES) problems.push(`${path}: ${lines} lines; split a file above ${MAX_LINES}`);
     if (layer in TOP_LEVEL_IMPORTS && /\bcatch \{|\.catch\(\s*\(\) =>/.test(code))
       problems.push(`${path}: a catch must examine its error, or pass it to reportIfBug or recoverWith`);
+    checkMechanisms(path, code);
     if (isWithin(path, adapters)) continue;
     if (!isWithin(path, IO_ADAPTERS)) checkInputOutput(path, code);
     for (const [pattern, name] of impure) {
