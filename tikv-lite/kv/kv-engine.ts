@@ -29,8 +29,6 @@ export interface WriteOptions {
    * promise rejects, and `recover` writes it.
    */
   readonly keep?: boolean;
-  /** No request waits for the promise, so the engine may delay the write to batch it with later ones. */
-  readonly isBackground?: boolean;
 }
 
 /** Reads an engine or a snapshot of it. Callers must not modify the bytes that it returns. */

@@ -52,8 +52,11 @@ export interface LevelEngineOptions extends LevelReaderOptions {
 }
 
 const WRITE_BUFFER_BYTES = 32 << 20;
-/** How long small background writes wait to be batched with others. They are already durable in the Raft log. */
-const LINGER_MS = 250;
+/**
+ * How long small unsynced writes wait to be batched with others. They are already durable in the Raft log, but until
+ * LevelDB has them too, their loss from that log cannot be detected (docs/integrity.md).
+ */
+const LINGER_MS = 20;
 const LINGER_MAX_BYTES = 256 << 10;
 /** A larger memtable is flushed before a range is destroyed. */
 const MAX_MEMTABLE_AT_DESTROY_BYTES = 8 << 20;
@@ -196,7 +199,6 @@ export class LevelEngine implements KvEngine {
     }
     if (operations.length === 0) return Promise.resolve();
     const batch = this.#queue.add(memtable, operations, options.sync);
-    if (options.isBackground !== true) batch.isAwaited = true;
     this.#pumpSoon();
     return batch.done;
   }
@@ -330,12 +332,11 @@ export class LevelEngine implements KvEngine {
   async #writtenSoFar(): Promise<void> {
     const newest = this.#queue.newest;
     if (newest === undefined) return;
-    newest.isAwaited = true;
     this.#pump();
     await newest.done;
   }
 
-  /** Flushes a full memtable. Delays small background writes briefly, as long as further writes can join their batch. */
+  /** Flushes a full memtable. Delays small unsynced writes briefly, as long as further writes can join their batch. */
   #pumpSoon(): void {
     const { memtables } = this.#reader;
     const isFull = memtables[0]!.sizeBytes >= this.#writeBufferBytes;
@@ -343,7 +344,7 @@ export class LevelEngine implements KvEngine {
     const { waiting } = this.#queue;
     if (waiting === undefined) return;
     const isClosed = waiting !== this.#queue.newest || waiting.memtable !== this.#reader.memtables[0];
-    if (waiting.isAwaited || isClosed || waiting.sizeBytes >= LINGER_MAX_BYTES) {
+    if (waiting.sync || isClosed || waiting.sizeBytes >= LINGER_MAX_BYTES) {
       this.#pump();
       return;
     }

@@ -17,8 +17,6 @@ export class QueuedBatch {
   to: number;
   sizeBytes = 0;
   sync = false;
-  /** True if a caller waits for `done`. */
-  isAwaited = false;
   done!: Promise<void>;
   resolve!: () => void;
   reject!: (error: Error) => void;

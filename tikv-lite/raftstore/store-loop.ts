@@ -387,7 +387,7 @@ export class StoreLoop<P extends LoopPeer> {
   }
 
   writeToEngine(operations: readonly WriteOperation[]): void {
-    const written = this.#host.engine.write(operations, { sync: false, keep: true, isBackground: true });
+    const written = this.#host.engine.write(operations, { sync: false, keep: true });
     // The writes of one engine batch share their promise.
     if (written === this.#lastEngineWrite) return;
     this.#lastEngineWrite = written;
