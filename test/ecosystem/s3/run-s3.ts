@@ -108,10 +108,10 @@ function checks(): readonly (readonly [string, Check])[] {
   ]);
   return [
     ...contract,
-    ['a store that asks for patience, and broken connections', bearsTrouble],
-    ['a broken upload goes on where it was', goesOnWithUploads],
-    ['what is wrong is said, without secrets', saysWhatIsWrong],
-    ['a cluster comes back from its bucket alone, to the second', clusterComesBack],
+    ['requests are retried after SlowDown responses and broken connections', bearsTrouble],
+    ['an interrupted upload is resumed', goesOnWithUploads],
+    ['errors name their cause and contain no secrets', saysWhatIsWrong],
+    ['a cluster is restored to a point in time from its bucket alone', clusterComesBack],
   ];
 }
 
