@@ -174,9 +174,14 @@ class Shipping {
         ...(skewedPeriods.length > 0 && { skewedPeriods }),
       });
       [this.#saved, this.#savedMs] = [text, nowMs];
+      // Report progress only after it is durable, because an operator may rely on it to delete the cluster.
+      this.reachedMs = reachedMs;
     }
-    // Report progress only after it is durable, because an operator may rely on it to delete the cluster.
-    this.reachedMs = reachedMs;
+  }
+
+  /** Makes the next round record its progress even if the binlog is idle. */
+  saveSoon(): void {
+    this.#savedMs = Number.NEGATIVE_INFINITY;
   }
 
   async #bytesBehind({ file, position }: LogPosition): Promise<number> {
@@ -257,6 +262,7 @@ export class LogShipper {
   async close(): Promise<void> {
     this.#rounds.close();
     await this.#rounds.untilIdle();
+    this.#shipping?.saveSoon();
     await this.#shipping?.round().catch(reportIfBug);
     await this.#leave();
   }
@@ -294,6 +300,7 @@ export class LogShipper {
     const { storage } = this.#options;
     const order = await readOrder(storage);
     if (order === undefined) return undefined;
+    this.#shipping?.saveSoon();
     const known = this.own ?? (await readShipper(storage))?.status;
     return this.#asOfNow(known?.target === order.target ? known : this.#beginning(order));
   }

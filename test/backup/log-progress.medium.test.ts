@@ -1,0 +1,18 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { openTarget } from '../../backup/open-target.ts';
+import { logsIn, readShipped } from '../../backup/shipped-log.ts';
+import { MemoryDisk, realEnv } from '../../base/index.ts';
+import { openBackedServer, run, untilShipped } from './backed-server.ts';
+
+test('while the binlog is idle, the status shows no later time than a restore can reach', async () => {
+  const disk = new MemoryDisk();
+  await using source = await openBackedServer(disk, '11111111-1111-1111-1111-111111111111');
+  await run(source, 'CREATE DATABASE d', "BACKUP LOGS TO 'local:///backups'");
+  await untilShipped(source);
+  await untilShipped(source);
+  const shown = await source.backups.logStatus();
+  const target = await openTarget({ ...realEnv, disk }, 'local:///backups');
+  const saved = await readShipped(target, (await logsIn(target))[0]!);
+  assert.ok(saved!.reachedMs >= shown!.reachedMs);
+});
