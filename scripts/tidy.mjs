@@ -64,10 +64,22 @@ const SINGLE_MECHANISMS = [
     allowed: ['parser/quoting.ts'],
   },
   {
-    pattern: /if \(([\w.#]+)\.size >=? (?!0\))[^\n]*\s+\1\.clear\(\)/,
+    pattern: /if \(([\w.#]+)\.size (?:>=?|===) (?!0\))[^\n]*\s+\1\.clear\(\)/,
     remedy: 'use LruCache instead of clearing a full map',
-    // Eviction could drop a table map that the current statement still needs.
-    allowed: ['binlog/replay/stream-decoder.ts'],
+    allowed: [
+      // Eviction could drop a table map that the current statement still needs.
+      'binlog/replay/stream-decoder.ts',
+      // These are used for each row, where keeping the order of use costs too much.
+      'engine/expression/group-key.ts',
+      'engine/fulltext/words.ts',
+      'engine/types/time-zone.ts',
+      'tikv-lite/client/locks/key-locks.ts',
+    ],
+  },
+  {
+    pattern: /\bnew Worker\(/,
+    remedy: 'start a worker with startThread',
+    allowed: ['base/env/real/real-threads.ts', 'base/env/real/real-processes.ts'],
   },
   {
     pattern: /\bisTikv\b/,

@@ -16,6 +16,7 @@ import {
 } from '../../../pd/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
 import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
+import { capabilitiesOf } from '../../schema/catalog/storage-capabilities.ts';
 
 const LIST_KEY: Key = keyOf('mshoal:columnar:nodes');
 
@@ -24,7 +25,7 @@ const LIST_KEY: Key = keyOf('mshoal:columnar:nodes');
  * also reject with TransactionError.
  */
 export function withColumnarNodeList(pd: PdAdmin, storage: Storage): PdAdmin {
-  if (storage.isTikv !== true) return pd;
+  if (capabilitiesOf(storage).hasPdExtensions) return pd;
   const ask = async (question: AdminQuestion): Promise<unknown> => {
     switch (question.kind) {
       case 'columnar-nodes':

@@ -1,8 +1,8 @@
 /** Tests coprocessor DAG requests over many regions: paging, row order and lock conflicts. */
-import type { Ts } from '../../../base/index.ts';
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Key, KeyRange, TableId } from '../../../base/index.ts';
+import type { Key, KeyRange, TableId, Ts } from '../../../base/index.ts';
 import {
   encodeIntHandle,
   fieldTypes,
