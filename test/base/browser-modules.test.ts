@@ -67,7 +67,7 @@ test('every AES mode encrypts and decrypts like OpenSSL', () => {
   }
 });
 
-test('zlib has the same checksums, and refuses the same input', () => {
+test('the browser zlib computes the same checksums and rejects the same input as that of Node', () => {
   const plain = Buffer.from(TEXTS.join());
   equal(ownZlib.crc32(plain, 7), zlib.crc32(plain, 7));
   deepEqual(zlib.inflateSync(ownZlib.deflateSync(plain)), plain);

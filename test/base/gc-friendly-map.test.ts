@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { GcFriendlyMap, GcFriendlySet, SeededRandom } from '../../base/index.ts';
 
-test('entries and their order outlive any number of renewals', () => {
+test('GcFriendlyMap and GcFriendlySet match a Map in contents and order under random inserts and deletes', () => {
   const random = new SeededRandom(1);
   const [map, set, model] = [
     new GcFriendlyMap<number, number>(),

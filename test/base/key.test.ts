@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyFromBytes, keyOf, keyToBytes, nextKey, prefixNextKey } from '../../base/index.ts';
 
-test('a key keeps every byte', () => {
+test('converting bytes to a key and back preserves every byte', () => {
   const bytes = Uint8Array.from({ length: 256 }, (_, i) => i);
   assert.deepEqual(new Uint8Array(keyToBytes(keyFromBytes(bytes))), bytes);
 });
@@ -15,7 +15,7 @@ test('keys compare like their bytes', () => {
   );
 });
 
-test('neighbours', () => {
+test('nextKey appends a zero byte, and prefixNextKey returns the first key after the prefix', () => {
   assert.equal(nextKey(keyOf('a')), 'a\0');
   assert.equal(prefixNextKey(keyOf('ab')), 'ac');
   assert.equal(prefixNextKey(keyFromBytes(Uint8Array.of(97, 255))), 'b');

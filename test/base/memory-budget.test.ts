@@ -16,7 +16,7 @@ const MB = 2 ** 20;
 const SERVER: MemoryNeeds = { hasSql: true, store: 'disk', hasHelpers: true, hasColumnar: true };
 const limits = (budgetMb: number) => ({ budgetMb, heapLimitMb: 4096 });
 
-test('apportion gives what a bound leaves over to the other claims', () => {
+test('apportion redistributes the excess of a capped share to the other shares', () => {
   const claims = [
     { weight: 1, min: 0, max: 10 },
     { weight: 1, min: 0 },
@@ -26,7 +26,7 @@ test('apportion gives what a bound leaves over to the other claims', () => {
   assert.deepEqual(apportion(20, claims), [0, 0, 30]);
 });
 
-test('the parts fill every budget from 512 MiB upwards without exceeding it', () => {
+test('the memory shares use up any budget of 512 MiB or more without exceeding it', () => {
   for (let budgetMb = 512; budgetMb < 1_000_000; budgetMb = Math.ceil(budgetMb * 1.1)) {
     const { plannedMb, parts, helpers, writeBufferMb } = planMemory(limits(budgetMb), SERVER);
     assert.ok(plannedMb <= budgetMb && plannedMb > budgetMb - 10, `${plannedMb} of ${budgetMb}`);
@@ -41,7 +41,7 @@ test('the caches of a large machine are not limited to a share of the heap', () 
   assert.ok(rangeCacheMb + parts.blockCache > 20_000);
 });
 
-test('a configured part has its size, and the others share the rest', () => {
+test('a memory share with a configured size keeps it, and the others divide the rest', () => {
   const plain = planMemory(limits(2048), SERVER);
   for (const rangeCacheMb of [1, 85, 1001]) {
     const plan = planMemory(limits(2048), SERVER, { rangeCacheMb, blockCacheMb: 43 });
@@ -70,7 +70,7 @@ test('the reported parts add up to the memory of the process and its children', 
   });
 });
 
-test('the heap may grow less as it approaches its share', () => {
+test('the allowed heap growth shrinks as the heap approaches its memory share', () => {
   assert.deepEqual(
     [10, 100, 400, 900].map((used) => heapGrowthFor(used, 400)),
     [undefined, 2, 1.2, 1.2],

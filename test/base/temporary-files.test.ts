@@ -19,7 +19,7 @@ async function withDirectory(run: (directory: string) => Promise<void>): Promise
 
 const isFull = (error: unknown): boolean => error instanceof DiskError && error.code === 'ENOSPC';
 
-test('what was appended is read back, from memory and from the disk, across pieces', () =>
+test('appended data is read back from memory and from disk, across chunk boundaries', () =>
   withDirectory(async (directory) => {
     const files = await TemporaryFiles.open(disk, { directory, quotaBytes: 1 << 30 });
     const file = files.create();
@@ -62,7 +62,7 @@ test('a small file never reaches the disk', () =>
     assert.ok(!existsSync(directory));
   }));
 
-test('opening removes what a killed process left', () =>
+test('opening the directory removes the temporary files of a killed process', () =>
   withDirectory(async (directory) => {
     await mkdir(directory);
     await writeFile(join(directory, '1.tmp'), 'left');
@@ -82,7 +82,7 @@ test('files beyond the quota are refused, and closing one makes room', () =>
     await files.close();
   }));
 
-test('a disk without space left fails the writer, not the process, and the file goes', () =>
+test('a full disk fails the writer, not the process, and the temporary file is removed', () =>
   withDirectory(async (directory) => {
     const files = await TemporaryFiles.open(disk, {
       directory,

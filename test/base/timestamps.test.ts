@@ -6,7 +6,7 @@ import { fc } from '../support/fast-check.ts';
 const physical = fc.nat(2 ** 45);
 const logical = fc.nat(LOGICALS_PER_MS - 1);
 
-test('a timestamp is its two parts, and compares by the physical one first', () => {
+test('a timestamp round-trips its physical and logical parts, and is ordered by the physical part first', () => {
   fc.assert(
     fc.property(physical, logical, logical, (ms, first, second) => {
       const ts = composeTs(ms, first);
@@ -17,7 +17,7 @@ test('a timestamp is its two parts, and compares by the physical one first', () 
   );
 });
 
-test('an earlier timestamp keeps its logical part; before the first there is none', () => {
+test('earlierTs keeps the logical part, and returns NO_TS instead of a negative timestamp', () => {
   assert.equal(earlierTs(composeTs(5000, 7), 1200), composeTs(3800, 7));
   assert.equal(earlierTs(composeTs(5000, 0), 5000), NO_TS);
   assert.equal(earlierTs(composeTs(5000, 0), 6000), NO_TS);

@@ -55,7 +55,7 @@ const WRONG: readonly (readonly [string, Difference])[] = [
   ['SELECT {{t1.c1} + {1}} FROM r1 t1 WHERE {{t1.id} > {0}}', error("1690 BIGINT value is out of range in '(c1 + 1)'")],
 ];
 
-describe('excuses of the fuzzer', () => {
+describe('the filter for known differences from MySQL', () => {
   let shoal: Shoal;
   let server: Server;
 
@@ -88,7 +88,7 @@ describe('excuses of the fuzzer', () => {
     });
   }
 
-  it('excuses a warning that both servers raise for a row that only one of them evaluates', async () => {
+  it('accepts a warning that both servers raise for a row that only one of them evaluates', async () => {
     const difference: Difference = { aspect: 'warnings', ours: 'Warning 1365 Division by 0', theirs: 'none' };
     assert.equal(
       await explain('SELECT {1} FROM r1 t1 WHERE {{{1} / {t1.c1}} AND {t1.id > 1}}', difference),
@@ -97,7 +97,7 @@ describe('excuses of the fuzzer', () => {
     assert.equal(await explain('SELECT {1} FROM r1 t1 WHERE {{{1} / {t1.id}} AND {t1.id > 1}}', difference), undefined);
   });
 
-  it('tells the same statement apart by the types of its operands', async () => {
+  it('accepts or reports the same difference depending on the operand types', async () => {
     assert.equal(
       await explain('SELECT {GREATEST({t1.c3}, {t1.c1})} FROM r1 t1', rows(['0'], ['1'])),
       'temporal-beside-other-type',
@@ -105,7 +105,7 @@ describe('excuses of the fuzzer', () => {
     assert.equal(await explain('SELECT {GREATEST({t1.id}, {t1.c1})} FROM r1 t1', rows(['0'], ['1'])), undefined);
   });
 
-  it('are the kinds that docs/mysql-edge-cases.md lists', () => {
+  it('accepts exactly the kinds of difference that docs/mysql-edge-cases.md lists', () => {
     const page = readFileSync(join(import.meta.dirname, '..', '..', '..', 'docs', 'mysql-edge-cases.md'), 'utf8');
     const section = page.split(/^## /m).find((text) => text.startsWith('Differences that the fuzzer')) ?? '';
     const listed = [...section.matchAll(/^\| `([a-z-]+)` \|/gm)].map(([, kind]) => kind);

@@ -9,7 +9,7 @@ const written = (write: (writer: ByteWriter) => void): string => {
   return writer.toBytes().toString('hex');
 };
 
-test('golden numbers', () => {
+test('ByteWriter encodes varints, byte strings and fixed-width integers to the expected bytes', () => {
   assert.equal(
     written((w) => w.uvarint(0)),
     '00',
@@ -40,13 +40,13 @@ test('golden numbers', () => {
   );
 });
 
-test('a record that ends early is refused', () => {
+test('ByteReader throws on a truncated record', () => {
   assert.throws(() => new ByteReader(Uint8Array.of(0x80)).uvarint());
   assert.throws(() => new ByteReader(Uint8Array.of(4, 1)).compactBytes());
 });
 
 const seed = 20_240_607;
-test(`what is written comes back (seed ${seed})`, () => {
+test(`random values round-trip through ByteWriter and ByteReader (seed ${seed})`, () => {
   const int64 = fc.oneof(fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }), fc.maxSafeInteger().map(BigInt));
   fc.assert(
     fc.property(

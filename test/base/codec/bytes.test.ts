@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { partOf, readBinary, readUtf8, utf8Room, writeBinary, writeUtf8 } from '../../../base/index.ts';
 import { fc } from '../../support/fast-check.ts';
 
-test("texts and views are those of Buffer's own methods, up to the last byte of a view", () => {
+test('the string read and write helpers match Buffer and stay within the bounds of a view', () => {
   fc.assert(
     fc.property(fc.string({ unit: 'binary' }), fc.nat(9), (text, at) => {
       const utf8 = Buffer.from(text);
@@ -21,7 +21,7 @@ test("texts and views are those of Buffer's own methods, up to the last byte of 
   );
 });
 
-test('the room for text is always enough, and exact for long text', () => {
+test('utf8Room is never below the encoded size, and is exact for long strings', () => {
   for (const character of ['a', 'é', '€', '😀', '\ud800']) {
     for (const count of [1, 4095, 100_000]) {
       const text = character.repeat(count);

@@ -21,7 +21,7 @@ const binary = (length: number) =>
 const order = (a: string | number | bigint, b: string | number | bigint): number => (a < b ? -1 : a > b ? 1 : 0);
 const seed = 20_240_607;
 
-test('groups of bytes, golden', () => {
+test('byte strings encode to the expected memcomparable groups', () => {
   const cases: [string, string][] = [
     ['', '0000000000000000f7'],
     ['\x01\x02\x03', '0102030000000000fa'],
@@ -36,7 +36,7 @@ test('groups of bytes, golden', () => {
   assert.throws(() => decodeBytes('abc'));
 });
 
-test('integers and doubles, golden', () => {
+test('integers and doubles encode to the expected memcomparable bytes', () => {
   assert.equal(hex(encodeInt64(1)), '8000000000000001');
   assert.equal(hex(encodeInt64(-1)), '7fffffffffffffff');
   assert.equal(hex(encodeInt64(-(2n ** 63n))), '0000000000000000');
@@ -46,7 +46,7 @@ test('integers and doubles, golden', () => {
   assert.equal(encodeDouble(-0), encodeDouble(0));
 });
 
-test(`bytes keep their order and come back (seed ${seed})`, () => {
+test(`encoded byte strings keep their order and round-trip (seed ${seed})`, () => {
   fc.assert(
     fc.property(binary(30), binary(30), binary(5), (a, b, tail) => {
       assert.equal(order(encodeBytes(a), encodeBytes(b)), order(a, b));
@@ -68,7 +68,7 @@ const int64 = fc.oneof(
   fc.integer().map(BigInt),
 );
 
-test(`integers keep their order and come back (seed ${seed})`, () => {
+test(`encoded integers keep their order and round-trip (seed ${seed})`, () => {
   const canonical = (v: bigint) => (v >= -(2n ** 53n) + 1n && v <= 2n ** 53n - 1n ? Number(v) : v);
   fc.assert(
     fc.property(int64, int64, (a, b) => {
@@ -83,7 +83,7 @@ test(`integers keep their order and come back (seed ${seed})`, () => {
   );
 });
 
-test(`doubles keep their order and come back (seed ${seed})`, () => {
+test(`encoded doubles keep their order and round-trip (seed ${seed})`, () => {
   const double = fc.double({ noNaN: true, noDefaultInfinity: true }).map((v) => v + 0);
   fc.assert(
     fc.property(double, double, (a, b) => {

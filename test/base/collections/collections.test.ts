@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Heap, LruCache, lowerBound, partitionPoint, SeededRandom } from '../../../base/index.ts';
 
-test('an LRU cache evicts the entry that was used longest ago; reading its view is no use', () => {
+test('an LRU cache evicts the least recently used entry, and reading through entries does not refresh one', () => {
   const evicted: string[] = [];
   const cache = new LruCache<string, number>(3, { onEvict: (_, key) => evicted.push(key) });
   for (const key of 'abc') cache.set(key, 0);

@@ -57,7 +57,7 @@ test('unknown keys are refused by name, wherever they come from', () => {
   );
 });
 
-test('variables that Kubernetes makes of a Service are none of ours', () => {
+test('environment variables that Kubernetes generates for a Service are ignored', () => {
   const address = 'tcp://10.0.0.7:4000';
   const variables = {
     SHOAL_SERVICE_HOST: '10.0.0.7',
@@ -79,7 +79,7 @@ test('variables that Kubernetes makes of a Service are none of ours', () => {
   );
 });
 
-test('wrong types and syntax errors name the place', () => {
+test('an invalid value is reported with its key, and a syntax error with its file', () => {
   assert.match(
     refusal(() => load('[server]\nsql-port = "x"')),
     /server\.sql-port/,

@@ -4,7 +4,7 @@ import { decodeTextFile, TextFileDecoder, textFileBytes } from '../../../base/in
 
 const TEXT = 'a = "ü 日本 😀"\r\n';
 
-test('every Unicode form gives the same text, also when it arrives byte by byte', () => {
+test('every Unicode encoding decodes to the same text, also when it arrives byte by byte', () => {
   const littleEndian = [`\ufeff${TEXT}`, TEXT].map((text) => Buffer.from(text, 'utf16le'));
   const bigEndian = littleEndian.map((bytes) => Buffer.from(bytes).swap16());
   for (const file of [Buffer.from(TEXT), Buffer.from(`\ufeff${TEXT}`), ...littleEndian, ...bigEndian]) {
@@ -15,7 +15,7 @@ test('every Unicode form gives the same text, also when it arrives byte by byte'
   }
 });
 
-test('other bytes are unchanged', () => {
+test('input without a byte order mark passes through unchanged', () => {
   for (const hex of ['', '3b', '4be47365ff00'])
     assert.equal(textFileBytes(Buffer.from(hex, 'hex')).toString('hex'), hex);
 });

@@ -20,7 +20,7 @@ async function pair(t: TestContext): Promise<{ readonly client: Socket; readonly
   return { client, accepted };
 }
 
-test('this version of Node reads past its stream, and chunks stay as they were', async (t) => {
+test('readDirectly bypasses the socket stream on this Node version, and does not overwrite earlier chunks', async (t) => {
   const { client, accepted } = await pair(t);
   const chunks: Buffer[] = [];
   readDirectly(accepted, (chunk) => chunks.push(chunk));
@@ -31,7 +31,7 @@ test('this version of Node reads past its stream, and chunks stay as they were',
   assert.ok(Buffer.concat(chunks).equals(sent));
 });
 
-test('this version of Node lets a small response bypass its stream', async (t) => {
+test('writeDirectly sends a small response without the socket stream on this Node version', async (t) => {
   const { client, accepted } = await pair(t);
   // Windows has no file descriptors for sockets.
   const expected = process.platform === 'win32' ? '' : 'first';
@@ -40,7 +40,7 @@ test('this version of Node lets a small response bypass its stream', async (t) =
   assert.equal(String(await buffer(client)), expected);
 });
 
-test('what the operating system does not take at once follows in order', async (t) => {
+test('data that the socket does not accept at once is sent later, in order', async (t) => {
   const { client, accepted } = await pair(t);
   const transport = new Transport(accepted, { onData: () => {}, onDrain: () => {}, onClose: () => {} });
   const large = randomBytes(24 << 20);

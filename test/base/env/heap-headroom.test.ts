@@ -14,7 +14,7 @@ function filled(megabytes: number): number[][] {
   return Array.from({ length: megabytes }, () => new Array<number>(MB / 8).fill(0.5));
 }
 
-test('what lives takes the room, garbage does not', () => {
+test('live objects reduce the heap headroom, and garbage does not', () => {
   const host = hostWithRoom(100);
   const held = filled(80);
   assert.equal(hasHeapHeadroom(host, 10 * MB), true);
@@ -23,7 +23,7 @@ test('what lives takes the room, garbage does not', () => {
   assert.equal(hasHeapHeadroom(host, 60 * MB), true);
 });
 
-test('soft maps are forgotten where room is short, and only there', () => {
+test('soft maps are cleared only when heap headroom is short', () => {
   const host = hostWithRoom(100);
   const [map, key] = [new SoftMap<object, unknown>(), {}];
   map.set(key, filled(80));

@@ -11,7 +11,7 @@ function newWaits() {
   return { world, timers, waits: new InterruptibleWaits(timers) };
 }
 
-test('a wait that is called off rejects soon, and what becomes of its work is nobody else’s', async () => {
+test('an interrupted wait rejects within 100 ms, and a later failure of its work is ignored', async () => {
   const { world, timers, waits } = newWaits();
   let isKilled = false;
   const check = (): void => {
@@ -29,7 +29,7 @@ test('a wait that is called off rejects soon, and what becomes of its work is no
   await world.run(10_000);
 });
 
-test('one wait that is called off leaves the others alone', async () => {
+test('interrupting one wait does not affect the others', async () => {
   const { world, timers, waits } = newWaits();
   const killed = Promise.resolve(
     waits.until(pause(timers, 1000), () => {
@@ -44,7 +44,7 @@ test('one wait that is called off leaves the others alone', async () => {
   assert.equal(await world.settle(Promise.resolve(other)), 7);
 });
 
-test('no timer runs when nobody waits', async () => {
+test('the polling timer stops when no wait is pending', async () => {
   const { world, timers, waits } = newWaits();
   await world.settle(Promise.resolve(waits.until(pause(timers, 250), () => undefined)));
   await world.run(1000);

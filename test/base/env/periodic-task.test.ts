@@ -10,7 +10,7 @@ function newMachine() {
   return { world, ...world.machine('a') };
 }
 
-test('the interval counts from the end of a round', async () => {
+test('the interval of a periodic task counts from the end of the previous run', async () => {
   const { world, clock, timers } = newMachine();
   const beginnings: number[] = [];
   const startMs = clock.monotonicMs();
@@ -25,7 +25,7 @@ test('the interval counts from the end of a round', async () => {
   rounds.close();
 });
 
-test('rounds that are over at once follow each other, too; the first may begin now', async () => {
+test('a synchronous task repeats at its interval, and startNow runs it immediately', async () => {
   const { world, timers } = newMachine();
   let count = 0;
   const round = (): void => {
@@ -39,7 +39,7 @@ test('rounds that are over at once follow each other, too; the first may begin n
   rounds.close();
 });
 
-test('a round that failed is told of, and followed by the next', async () => {
+test('a failed run is reported, and the task runs again', async () => {
   const { world, timers } = newMachine();
   const failures: unknown[] = [];
   let count = 0;
@@ -61,7 +61,7 @@ test('a round that failed is told of, and followed by the next', async () => {
   rounds.close();
 });
 
-test('a closed one begins no round, and tells when the last is over', async () => {
+test('a closed task starts no new run, and untilIdle waits for the current one', async () => {
   const { world, clock, timers } = newMachine();
   let begun = 0;
   let ended = 0;

@@ -19,7 +19,7 @@ async function inTemporaryDirectory(run: (directory: string) => Promise<void>): 
   }
 }
 
-test('files: write, read, truncate, allocate', () =>
+test('a file has the expected contents and size after write, truncate and allocate', () =>
   inTemporaryDirectory(async (directory) => {
     const file = await disk.open(join(directory, 'f'), { create: true });
     await file.write(0, [Buffer.from('hello '), Buffer.from('world')]);
@@ -33,13 +33,13 @@ test('files: write, read, truncate, allocate', () =>
     await file.close();
   }));
 
-test('a missing file is undefined to read and ENOENT to open', () =>
+test('for a missing file, readFile returns undefined and open fails with ENOENT', () =>
   inTemporaryDirectory(async (directory) => {
     assert.equal(await disk.readFile(join(directory, 'none')), undefined);
     await assert.rejects(disk.open(join(directory, 'none'), { create: false }), (e: DiskError) => e.code === 'ENOENT');
   }));
 
-test('the lock names its holder and falls to the next when the holder died', () =>
+test('a held lock file reports the process id of its holder, and can be acquired once that process dies', () =>
   inTemporaryDirectory(async (directory) => {
     const path = join(directory, 'LOCK');
     const child = spawn(process.execPath, ['-e', 'process.stdin.resume(); console.log(1)'], {
@@ -56,7 +56,7 @@ test('the lock names its holder and falls to the next when the holder died', () 
     await (await disk.lock(path)).release();
   }));
 
-test('a holder that died is none, also while its parent has not noticed', { skip: process.platform !== 'linux' }, () =>
+test('a lock file held by a zombie process can be acquired', { skip: process.platform !== 'linux' }, () =>
   inTemporaryDirectory(async (directory) => {
     const path = join(directory, 'LOCK');
     const blocked = `const { readSync, writeSync } = require('node:fs');
@@ -74,7 +74,7 @@ test('a holder that died is none, also while its parent has not noticed', { skip
   }),
 );
 
-test('of many who want a lock at the same time one gets it', () =>
+test('exactly one of many concurrent attempts acquires a lock file', () =>
   inTemporaryDirectory(async (directory) => {
     for (let round = 0; round < 20; round++) {
       const path = join(directory, `lock${round}`);
@@ -83,7 +83,7 @@ test('of many who want a lock at the same time one gets it', () =>
     }
   }));
 
-test('a lock of the same process id in an earlier life is taken over: containers give one id to every start', () =>
+test('a lock file left by an earlier process with the same process id, as in a container, can be acquired', () =>
   inTemporaryDirectory(async (directory) => {
     const path = join(directory, 'LOCK');
     for (const life of ['1', '2', '3']) {
@@ -94,7 +94,7 @@ test('a lock of the same process id in an earlier life is taken over: containers
     }
   }));
 
-test('a folder that the system does not take is refused at once', async () => {
+test('makeDirectory fails with a DiskError if the operating system refuses the path', async () => {
   await assert.rejects(disk.makeDirectory('/proc/nothing/here'), (error) => error instanceof DiskError);
 });
 

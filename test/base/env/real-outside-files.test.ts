@@ -28,7 +28,7 @@ async function textOf(file: SourceFile): Promise<string> {
   return text;
 }
 
-test('a new file is written from its start to its end, and never over another one', async () => {
+test('create writes a new file sequentially, and fails on an existing file or symbolic link', async () => {
   const path = join(folder, 'new');
   const file = await files.create(path);
   await file.append(Buffer.from('one '));
@@ -42,7 +42,7 @@ test('a new file is written from its start to its end, and never over another on
   await assert.rejects(files.create(join(folder, 'dangling')), refused(17, 'File exists'));
 });
 
-test('what is read is the file itself, not where a link leads', async () => {
+test('open reads a regular file, and fails on a symbolic link or a missing file', async () => {
   await writeFile(join(folder, 'source'), 'x'.repeat(600_000));
   await symlink(join(folder, 'source'), join(folder, 'link'));
   assert.equal((await textOf(await files.open(join(folder, 'source')))).length, 600_000);
@@ -51,7 +51,7 @@ test('what is read is the file itself, not where a link leads', async () => {
   await assert.rejects(files.open(join(folder, 'none')), refused(2, 'No such file or directory'));
 });
 
-test('a pipe is read until its writer ends, and closed while nobody writes', async () => {
+test('a named pipe is read until its writer ends, and can be closed while a read is pending', async () => {
   const path = join(folder, 'pipe');
   spawnSync('mkfifo', [path]);
   const first = await files.open(path);

@@ -6,7 +6,7 @@ import { SimulatedWorld } from '../../simulation/env/index.ts';
 const text = (value: string): Uint8Array => new TextEncoder().encode(value);
 const read = (bytes: Uint8Array | undefined): string => new TextDecoder().decode(bytes);
 
-test('what was synced survives a crash, whatever the seed', async () => {
+test('synced writes survive a crash under every seed', async () => {
   for (let seed = 0; seed < 50; seed++) {
     const world = new SimulatedWorld(seed);
     const { disk, crash } = world.machine('a');
@@ -66,7 +66,7 @@ test('an operation that was under way when the machine died never completes', as
   assert.equal(settled, false);
 });
 
-test('a file that was opened before the machine died answers nobody any more', async () => {
+test('operations on a file that was opened before a crash never complete', async () => {
   const world = new SimulatedWorld(1);
   const { disk, crash } = world.machine('a');
   const file = await world.settle(disk.open('/d/f', { create: true }));

@@ -21,7 +21,7 @@ async function connected(seed: number): Promise<{
   return { world, near, received, crashServer: server.crash };
 }
 
-test('bytes arrive in order', async () => {
+test('a simulated connection delivers bytes in order', async () => {
   const { world, near, received } = await connected(7);
   for (let i = 0; i < 20; i++) near.write(Buffer.from(`${i},`));
   await world.run(100);
@@ -50,7 +50,7 @@ test('a crash resets connections and frees the port', async () => {
   await assert.rejects(world.settle(world.machine('other').network.connect({ host: 'server', port: 1 })), /REFUSED/);
 });
 
-test('one seed is one history', async () => {
+test('the same seed gives the same network trace, and another seed a different one', async () => {
   const trace = async (seed: number): Promise<string> => {
     const { world, near, received } = await connected(seed);
     const times: number[] = [];

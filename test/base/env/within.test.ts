@@ -31,7 +31,7 @@ function newMachine() {
   return { world, clock, timers, watched, pending };
 }
 
-test('what comes in time is answered at once, and no timer stays', async () => {
+test('a promise that resolves before the timeout returns its value and cancels the timer', async () => {
   const { world, clock, timers, watched, pending } = newMachine();
   const startMs = clock.monotonicMs();
   const answer = within(
@@ -44,13 +44,13 @@ test('what comes in time is answered at once, and no timer stays', async () => {
   assert.deepEqual(await answer, { value: 7, atMs: LIMIT_MS - 1, pending: 0 });
 });
 
-test('what fails in time fails, and no timer stays', async () => {
+test('a promise that rejects before the timeout passes its error on and cancels the timer', async () => {
   const { watched, pending } = newMachine();
   await assert.rejects(within(watched, LIMIT_MS, Promise.reject(new Error('broken'))), /broken/);
   assert.equal(pending.size, 0);
 });
 
-test('what is late is given up; whether it fails later is nobody’s concern', async () => {
+test('a timeout returns undefined, and a later rejection is ignored', async () => {
   const { world, clock, timers, watched, pending } = newMachine();
   const startMs = clock.monotonicMs();
   const failing = pause(timers, LIMIT_MS + 1).then(() => Promise.reject(new Error('too late')));

@@ -18,7 +18,7 @@ import { openLoopback } from './loopback.ts';
 
 const SOON = { timeoutMs: 10_000 };
 
-test('a plain call carries request and response; its error carries code and message', async (context) => {
+test('a unary call returns its response, or an error with code and message', async (context) => {
   const { channel } = await openLoopback(context, (server) =>
     server.add(tikvpb.TikvDefinition, {
       rawGet: ({ key }) => {
@@ -39,7 +39,7 @@ test('a plain call carries request and response; its error carries code and mess
   await assert.rejects(client.rawPut(kvrpcpb.RawPutRequest.create(), SOON), { code: 'internal' });
 });
 
-test('a stream that its server ends with an error tells code and message', async (context) => {
+test('a stream that the server ends with an error reports its code and message', async (context) => {
   const { channel } = await openLoopback(context, (server) =>
     server.add(binlogpb.BinaryLogDefinition, {
       dump: (stream) => stream.cancel(new RpcError('not-found', 'no such table')),
@@ -71,7 +71,7 @@ test('a slow reader gets the messages that arrived before the end of the stream'
   assert.equal(count, 10);
 });
 
-test('a message may be as long as the sender likes, both ways', async (context) => {
+test('a 40 MiB message is delivered as a request and as a response', async (context) => {
   const { channel } = await openLoopback(context, (server) =>
     server.add(tikvpb.TikvDefinition, {
       rawGet: ({ key }) => kvrpcpb.RawGetResponse.create({ value: key }),
@@ -82,7 +82,7 @@ test('a message may be as long as the sender likes, both ways', async (context) 
   assert.ok(key.equals(value));
 });
 
-test('methods and services nobody serves are unimplemented', async (context) => {
+test('calls to unregistered methods and services fail as unimplemented', async (context) => {
   const { channel } = await openLoopback(context, (server) => server.add(tikvpb.TikvDefinition, {}));
   const unimplemented = { code: 'unimplemented' };
   await assert.rejects(
@@ -189,7 +189,7 @@ test('a server cancels a stream with a status', async (context) => {
   assert.equal(error?.message, 'not the leader');
 });
 
-test('health of the server and of a named service', async (context) => {
+test('the health service reports the server and a known service as serving, and others as not-found', async (context) => {
   const { channel } = await openLoopback(context, (server) => addHealthService(server, ['tikvpb.Tikv']));
   const client = channel.client(health.HealthDefinition);
   assert.deepEqual(await client.check({ service: '' }, SOON), { status: 1 });
@@ -197,7 +197,7 @@ test('health of the server and of a named service', async (context) => {
   await assert.rejects(client.check({ service: 'pdpb.PD' }, SOON), { code: 'not-found' });
 });
 
-test('a client may have as much on the way to a server as the other way round', async (context) => {
+test('the server advertises a 2 MiB HTTP/2 flow control window for streams and the connection', async (context) => {
   const { channel } = await openLoopback(context, (server) => addHealthService(server, []));
   const session = connect(`http://${channel.address}`);
   context.after(() => session.destroy());
@@ -207,7 +207,7 @@ test('a client may have as much on the way to a server as the other way round', 
   assert.equal(session.state.remoteWindowSize, 2 << 20);
 });
 
-test('a client may ping as often as it likes', async (context) => {
+test('the server does not disconnect a client for frequent pings', async (context) => {
   const { channel } = await openLoopback(context, (server) => addHealthService(server, []));
   const session = connect(`http://${channel.address}`, { settings: {} });
   context.after(() => session.destroy());

@@ -8,7 +8,7 @@ import { errorpb, kvrpcpb, pdpb, tikvpb, tipb } from '../../../base/rpc/index.ts
 
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex');
 
-test('a request has the bytes its field numbers ask for', () => {
+test('a request encodes to the bytes that its protobuf field numbers specify', () => {
   const request = kvrpcpb.GetRequest.create({
     context: { regionId: 2n, regionEpoch: { confVer: 1n, version: 3n }, peer: { id: 4n, storeId: 1n } },
     key: Buffer.from('k'),
@@ -28,7 +28,7 @@ test('the number of a command is the same in the batched request and response', 
   assert.equal(hex(encoded.finish()), '0a027a00120107');
 });
 
-test('a field nobody knows is skipped and an unknown enum value kept', () => {
+test('decoding skips an unknown field and keeps an unknown enum value', () => {
   const known = kvrpcpb.CommitResponse.encode(kvrpcpb.CommitResponse.create({ commitVersion: 9n })).finish();
   const unknown = Buffer.concat([Buffer.from('ca3e03616263', 'hex'), known]);
   assert.equal(kvrpcpb.CommitResponse.decode(unknown).commitVersion, 9n);

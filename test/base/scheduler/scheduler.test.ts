@@ -41,7 +41,7 @@ function sliced() {
   return { scheduler, slicesIn };
 }
 
-test('slices pause while short work is late, and go on when it ends', async () => {
+test('long tasks pause while urgent work is overdue, and resume when it ends', async () => {
   const { scheduler, slicesIn } = sliced();
   const ended = scheduler.beginUrgentWork();
   await slicesIn(5);
@@ -50,7 +50,7 @@ test('slices pause while short work is late, and go on when it ends', async () =
   assert.ok((await slicesIn(5)) >= 4);
 });
 
-test('short work that never ends costs them a quarter of the time', async () => {
+test('urgent work that never ends takes only a quarter of the time from long tasks', async () => {
   const { scheduler, slicesIn } = sliced();
   const alone = await slicesIn(1000);
   scheduler.beginUrgentWork();
@@ -58,7 +58,7 @@ test('short work that never ends costs them a quarter of the time', async () => 
   assert.ok(Math.abs((await slicesIn(1000)) / alone - 0.75) < 0.02);
 });
 
-test('short works that keep ending cost them nothing', async () => {
+test('urgent work that keeps completing promptly does not slow long tasks down', async () => {
   const { scheduler, slicesIn } = sliced();
   const alone = await slicesIn(100);
   scheduler.beginUrgentWork();
@@ -71,7 +71,7 @@ test('short works that keep ending cost them nothing', async () => {
   assert.ok(beside >= alone - 1);
 });
 
-test('at most sixteen slices in a row are skipped', async () => {
+test('skipNextSlice skips at most 16 time slices in a row', async () => {
   const world = new SimulatedWorld(1);
   const { timers } = world.machine('server');
   const { scheduler } = timers;

@@ -25,13 +25,13 @@ function squares(count: number, activeRounds = 0) {
   return { env, steps, pausesAtMs };
 }
 
-test('steps that take long have pauses between them, and the result that they have at once', async () => {
+test('runSteps pauses during long work and returns the same result as an uninterrupted run', async () => {
   const { env, steps, pausesAtMs } = squares(200);
   assert.deepEqual(await runSteps(steps, env), runToCompletion(squares(200).steps));
   assert.deepEqual(pausesAtMs, [64, 128, 192]);
 });
 
-test('a pause goes on while others are served, for a quarter of the work at most', async () => {
+test('a pause is extended while other requests complete, up to a quarter of the time worked', async () => {
   // One pause of 5 ms, then pauses of 1 ms: until 5 ms after the last request, or up to 16 ms in all.
   for (const [others, rounds] of [
     [1, 6],
@@ -43,12 +43,12 @@ test('a pause goes on while others are served, for a quarter of the work at most
   }
 });
 
-test('short work makes no promise', () => {
+test('runSteps returns synchronously for short work', () => {
   const { env, steps } = squares(3);
   assert.deepEqual(runSteps(steps, env), [0, 1, 4]);
 });
 
-test('a step that fails after a pause rejects', async () => {
+test('runSteps rejects if a step throws after a pause', async () => {
   const { env, steps } = squares(2000);
   await assert.rejects(async () => runSteps(steps, env), /too many/);
 });

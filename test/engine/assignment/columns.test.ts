@@ -58,7 +58,7 @@ const double = fieldTypes.double();
 const decimal = fieldTypes.decimal(20, 3);
 const dec = (digits: string): Decimal => Decimal.parse(digits) as Decimal;
 
-test('strict mode raises what MySQL raises', () => {
+test('in strict mode, storing an invalid value raises the same error as MySQL', () => {
   const cases: [Datum, FieldType, FieldType, string][] = [
     [128, int, fieldTypes.tinyint(), "1264 Out of range value for column 'c' at row 1"],
     [-1, int, fieldTypes.bigint({ unsigned: true }), "1264 Out of range value for column 'c' at row 1"],
@@ -117,7 +117,7 @@ test('without strict mode the nearest value is stored with a warning', () => {
   }
 });
 
-test('values that fit', () => {
+test('in strict mode, a value that fits is converted to the column type without an error', () => {
   const cases: [Datum, FieldType, FieldType, string, string[]?][] = [
     ['1e2', text, fieldTypes.int(), '100'],
     [dec('2.5'), decimal, fieldTypes.int(), '3'],

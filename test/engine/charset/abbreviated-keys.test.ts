@@ -27,7 +27,7 @@ const characters = [
 ];
 const names = ['utf8mb4_0900_ai_ci', 'utf8mb4_0900_as_cs', 'utf8mb4_general_ci', 'utf8mb4_unicode_ci', 'utf8mb4_bin'];
 
-test('heads never contradict the order of texts, and a shared beginning may be left out', () => {
+test('abbreviated sort keys never contradict the collation order, also when a common prefix is skipped', () => {
   const random = new SeededRandom(7);
   const text = (): string => Array.from({ length: random.below(9) }, () => characters[random.below(20)]).join('');
   let decided = 0;

@@ -23,21 +23,21 @@ const encodings: readonly (readonly [string, string, string])[] = [
 ];
 
 for (const [name, text, hex] of encodings) {
-  test(`${text} in ${name}`, () => {
+  test(`${text} encodes to the expected bytes in ${name}`, () => {
     assert.equal(Buffer.from(charset(name).encode(text)).toString('hex'), hex);
     const lossless = charset(name).decode(charset(name).encode(text)) === text;
     assert.equal(charset(name).canEncode(text), lossless);
   });
 }
 
-test('bytes that are no text of the set decode to undefined', () => {
+test('bytes that are invalid in the character set decode to undefined', () => {
   assert.equal(charset('utf8mb4').decode(Uint8Array.of(0xc3)), undefined);
   assert.equal(charset('utf8mb3').decode(Buffer.from('😀')), undefined);
   assert.equal(charset('ucs2').decode(Uint8Array.of(0)), undefined);
   assert.equal(charset('utf32').decode(Uint8Array.of(0, 0x20, 0, 0)), undefined);
 });
 
-test('binary keeps every byte', () => {
+test('the binary character set preserves every byte', () => {
   const bytes = Uint8Array.from({ length: 256 }, (_, i) => i);
   const text = charset('binary').decode(bytes) ?? assert.fail();
   assert.deepEqual(new Uint8Array(charset('binary').encode(text)), bytes);

@@ -26,7 +26,8 @@ const weightStrings: readonly (readonly [string, string, string])[] = [
 ];
 
 for (const [name, text, expected] of weightStrings) {
-  test(`sort key of ${JSON.stringify(text)} in ${name}`, () => assert.equal(hexKey(name, text), expected));
+  test(`${JSON.stringify(text)} has the expected sort key in ${name}`, () =>
+    assert.equal(hexKey(name, text), expected));
 }
 
 /** Signs of STRCMP on a MySQL server. */
@@ -48,7 +49,7 @@ const comparisons: readonly (readonly [string, string, string, number])[] = [
 ];
 
 for (const [name, left, right, expected] of comparisons) {
-  test(`${JSON.stringify(left)} against ${JSON.stringify(right)} in ${name}`, () => {
+  test(`${JSON.stringify(left)} and ${JSON.stringify(right)} compare as in MySQL under ${name}`, () => {
     assert.equal(Math.sign(collation(name).compare(left, right)), expected);
     assert.equal(Math.sign(collation(name).compare(right, left)), 0 - expected);
   });

@@ -24,7 +24,7 @@ import { column, index, plusTwo, table, utc } from './fixtures.ts';
 
 const hex = (text: string): string => Buffer.from(text, 'latin1').toString('hex');
 
-test('golden keys', () => {
+test('record keys and index prefixes encode to the expected bytes', () => {
   assert.equal(hex(recordKey(1 as TableId, encodeIntHandle(2))), '7480000000000000015f728000000000000002');
   assert.equal(hex(indexPrefix(1 as TableId, 2 as IndexId)), '7480000000000000015f698000000000000002');
   assert.equal(tableIdOfKey(recordKey(77 as TableId, encodeIntHandle(2))), 77);
@@ -40,7 +40,7 @@ const at = column(3, 'at', fieldTypes.timestamp());
 const row: Datum[] = [7, 5, 'Straße', DateTime.of(2024, 6, 1, 12)];
 const handle = encodeIntHandle(7);
 
-test('entries of a table with integer handles', () => {
+test('unique and non-unique index entries with integer handles encode to the expected bytes', () => {
   const primary = index(1, [0], { primary: true, unique: true });
   const schema = table([id, n, s, at], [primary], { pkIsHandle: true });
   const plain = new IndexCodec(schema, index(2, [1])).encode(row, handle, utc);
@@ -58,7 +58,7 @@ test('entries of a table with integer handles', () => {
   assert.equal(withNull.distinct, false);
 });
 
-test('entries answer their columns and handle', () => {
+test('an index entry decodes to its column values and row handle', () => {
   const primary = index(1, [2, 1], { primary: true, unique: true });
   const clustered = table([id, n, s, at], [primary], { isCommonHandle: true });
   const heap = table([id, n, s, at], [primary]);
@@ -86,7 +86,7 @@ test('entries answer their columns and handle', () => {
   }
 });
 
-test('prefix columns keep their characters', () => {
+test('a prefix index truncates values by characters, not bytes', () => {
   const schema = table([id, n, s, at], []);
   const columns = [{ columnOffset: 2, prefixLength: 2, descending: false }];
   const codec = new IndexCodec(schema, index(9, [], { columns }));
@@ -129,7 +129,7 @@ test(`key parts keep the order of their type (seed ${seed})`, () => {
   }
 });
 
-test('the key of integers is made of its parts, whichever row came before', () => {
+test('an integer index key equals its encoded parts, regardless of the previously encoded row', () => {
   const signed = column(1, 'signed', fieldTypes.bigint());
   const unsigned = column(2, 'unsigned', { ...fieldTypes.bigint(), unsigned: true });
   const schema = table([id, signed, unsigned], []);

@@ -23,7 +23,7 @@ const { node } = fc.letrec<{ node: JsonNode }>((tie) => ({
   ),
 }));
 
-test('documents in the form of the binlog are read back, small and large containers within each other', () => {
+test('nested small and large JSON containers round-trip through the binary format of MySQL', () => {
   fc.assert(
     fc.property(node, (root) => {
       const bytes = encodeMysqlJson(new Json(root));

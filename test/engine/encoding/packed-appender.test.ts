@@ -41,7 +41,7 @@ const rowsOf = (offsets: readonly number[]): Datum[][] =>
   });
 
 for (const offsets of [[0], [3, 2, 1, 0], [-1, 1], []]) {
-  test(`many rows decode like each by itself: columns ${offsets}`, () => {
+  test(`decoding rows in a batch equals decoding them one by one: columns ${offsets}`, () => {
     const primary = index(1, [0], { primary: true, unique: true });
     const schemas = [
       { schema: table(columns, [primary], { pkIsHandle: true }), stored: [name, small] },
@@ -65,7 +65,7 @@ for (const offsets of [[0], [3, 2, 1, 0], [-1, 1], []]) {
   });
 }
 
-test('entries of an index decode like each by itself', () => {
+test('decoding index entries in a batch equals decoding them one by one', () => {
   const byName = index(2, [2, 0]);
   const schema = table(columns, [index(1, [0], { primary: true, unique: true }), byName], { pkIsHandle: true });
   const codec = new IndexCodec(schema, byName);
@@ -80,7 +80,7 @@ test('entries of an index decode like each by itself', () => {
   assert.deepEqual(all, one);
 });
 
-test('columns are read from stretches of rows that look alike, and from the rows between them', () => {
+test('batch decoding is correct when NULLs and large rows interrupt rows of the same layout', () => {
   const rows = Array.from({ length: 200 }, (_, i): Datum[] => [
     i % 31 === 30 ? null : ids[i % ids.length]!,
     i % 13 === 12 ? null : 'x'.repeat(i % 50 === 49 ? 70_000 : 3 * i),

@@ -17,7 +17,7 @@ import {
 import { fc } from '../../support/fast-check.ts';
 import { column, index, plusTwo, table, utc } from './fixtures.ts';
 
-test('golden row', () => {
+test('a row encodes to the expected bytes', () => {
   const columns = [
     column(0, 'a', fieldTypes.bigint()),
     column(1, 'b', fieldTypes.varchar(10)),
@@ -53,7 +53,7 @@ const document = new Json(
   ]),
 );
 
-test('every type comes back', () => {
+test('every column type round-trips through the row format', () => {
   const values: Datum[] = [
     -9007199254740993n,
     18446744073709551615n,
@@ -80,7 +80,7 @@ test('every type comes back', () => {
   assert.equal(String(new RowDecoder(schema, [everyType[7] as never]).decode('', row, utc)[0]), '2024-05-31 23:00:00');
 });
 
-test('wanted columns in any order, defaults of younger columns, values told by the handle', () => {
+test('the decoder returns columns in the requested order, with defaults for added ones and the key from the handle', () => {
   const id = column(0, 'id', fieldTypes.int());
   const name = column(1, 'name', fieldTypes.varchar(10));
   const later = column(2, 'later', fieldTypes.int(), { originDefault: 7 });
@@ -98,7 +98,7 @@ test('wanted columns in any order, defaults of younger columns, values told by t
   ]);
 });
 
-test('a clustered key tells its binary columns; texts under a weighted collation stay in the row', () => {
+test('clustered key columns are decoded from the handle, except collated strings, which come from the row', () => {
   const a = column(0, 'a', fieldTypes.decimal(10, 2));
   const b = column(1, 'b', fieldTypes.varchar(10));
   const c = column(2, 'c', fieldTypes.datetime());
@@ -114,7 +114,7 @@ test('a clustered key tells its binary columns; texts under a weighted collation
   ]);
 });
 
-test('large rows: many data bytes, or column ids above 255', () => {
+test('rows with over 64 KiB of data or column ids above 255 round-trip in the large format', () => {
   const far = column(1, 'far', fieldTypes.longtext(), { id: 300 as ColumnId });
   const near = column(0, 'near', fieldTypes.longtext());
   const schema = table([near, far], []);
@@ -127,7 +127,7 @@ test('large rows: many data bytes, or column ids above 255', () => {
 });
 
 const seed = 20_240_607;
-test(`random rows come back (seed ${seed})`, () => {
+test(`random rows round-trip (seed ${seed})`, () => {
   const int = fc.oneof(fc.constant(null), fc.maxSafeInteger(), fc.integer({ min: -300, max: 300 }));
   const text = fc.oneof(fc.constant(null), fc.string({ unit: 'grapheme' }));
   const columns = [0, 1, 2, 3, 4, 5].map((i) => column(i, `c${i}`, i % 2 ? fieldTypes.text() : fieldTypes.bigint()));
@@ -141,7 +141,7 @@ test(`random rows come back (seed ${seed})`, () => {
   );
 });
 
-test(`decimals come back at every precision (seed ${seed})`, () => {
+test(`decimals round-trip at random precisions and scales (seed ${seed})`, () => {
   const shapes = fc.tuple(fc.integer({ min: 1, max: 40 }), fc.integer({ min: 0, max: 12 })).filter(([p, s]) => s <= p);
   fc.assert(
     fc.property(

@@ -57,7 +57,7 @@ test('division declares four more digits, computes nine, and returns NULL with a
   assert.deepEqual(context.warnings, [{ level: 'Warning', errno: 1365, message: 'Division by 0' }]);
 });
 
-test('a batch answers like its rows', () => {
+test('evaluating a batch gives the same results as evaluating each row', () => {
   const column: Expression = { kind: 'column', index: 0, type: bigintType(), name: 't.a' };
   const sum = call('+', call('*', column, int(2)), int(1));
   const values: Datum[] = [1, null, 9007199254740991, -5];
@@ -71,7 +71,7 @@ test('a batch answers like its rows', () => {
   assert.deepEqual(compilePredicate(call('>', sum, int(2))).select(batch, context), [0, 2]);
 });
 
-test('of conditions that must all hold, later ones see only the rows that passed', () => {
+test('a conjunction evaluates later conditions only on the rows that passed the earlier ones', () => {
   const column: Expression = { kind: 'column', index: 0, type: bigintType(), name: 't.a' };
   const conditions = [
     call('<>', column, int(0)),
@@ -89,14 +89,14 @@ test('of conditions that must all hold, later ones see only the rows that passed
   assert.deepEqual(context.warnings, []);
 });
 
-test('comparison follows the types', () => {
+test('comparisons apply the collation, numeric coercion and NULL rules of their operands', () => {
   assert.equal(evaluate(call('=', text('a'), text('A'))), 1);
   assert.equal(evaluate(call('=', int(1), text('01'))), 1);
   assert.equal(evaluate(call('between', text('10'), int(1), text('9'))), 0);
   assert.equal(evaluate(call('in', int(3), int(1), int(null))), null);
 });
 
-test('folding keeps values, types and warnings', () => {
+test('constant folding keeps values, types and warnings', () => {
   const context = testContext();
   const folded = foldConstants(call('+', int(1), int(2)), context);
   assert.equal(folded.kind === 'constant' && folded.value, 3);

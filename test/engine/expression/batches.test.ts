@@ -111,7 +111,7 @@ function outcome(run: () => Datum[]): unknown {
   }
 }
 
-test('a batch, its rows, and the folded expression agree', () => {
+test('batch evaluation, row evaluation and constant folding give the same results', () => {
   fc.assert(
     fc.property(trees, fc.array(rows, { minLength: 1, maxLength: 6 }), (expression, input) => {
       const batch = batchOf(input);
@@ -143,7 +143,7 @@ test('a predicate selects the rows that it is true for', () => {
   );
 });
 
-test('IN over a long list of parameters answers as row by row, and does not compare each row with all of it', () => {
+test('IN with 20,000 parameters matches row-by-row evaluation without a linear search per row', () => {
   const items = Array.from(
     { length: 20_000 },
     (_, index): Expression => ({ kind: 'parameter', index, type: types[0]! }),

@@ -86,7 +86,7 @@ const cases: [string, (string | number | null)[], string | number | null | { err
   ['json_storage_size', ['[1,2,70000,1.5,"abc",18446744073709551615,-5,{"a":true}]'], 65],
 ];
 
-test('JSON functions answer as MySQL does', () => {
+test('JSON functions return the same results as MySQL', () => {
   for (const [name, args, expected] of cases) {
     const label = `${name}(${JSON.stringify(args).slice(1, -1)})`;
     if (expected !== null && typeof expected === 'object') {
@@ -102,7 +102,7 @@ test('JSON functions answer as MySQL does', () => {
   }
 });
 
-test("MySQL's binary form", () => {
+test('a JSON array encodes to the binary format of MySQL', () => {
   const document = call('json_array', 1, 'a', null) as Json;
   assert.equal(encodeMysqlJson(document).toString('hex'), '0203000f00050100' + '0c0d00' + '040000' + '0161');
 });

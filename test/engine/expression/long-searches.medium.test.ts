@@ -6,7 +6,7 @@ import { ANY_CHARACTER, ANY_SEQUENCE, type Element, ParallelMatch } from '../../
 import { binaryCollation } from '../../../engine/index.ts';
 import { fc } from '../../support/fast-check.ts';
 
-test('all ways at once find what a regular expression finds', () => {
+test('the bit-parallel LIKE matcher agrees with an equivalent regular expression', () => {
   const part = fc.tuple(fc.constantFrom('a', 'a', 'B', '_', '%'), fc.constantFrom(1, 2, 15, 31, 32), fc.nat(9));
   fc.assert(
     fc.property(fc.array(part, { maxLength: 7 }), (parts) => {
@@ -27,7 +27,7 @@ test('all ways at once find what a regular expression finds', () => {
   );
 });
 
-test('LIKE answers where a pattern nearly fits everywhere, and gives up where both are huge', () => {
+test('LIKE completes if a pattern nearly matches everywhere, and times out if string and pattern are huge', () => {
   const text = 'a'.repeat(1_000_000);
   const like = (pairs: number) => likeMatcher(`%${'a_'.repeat(pairs)}b%`, '\\', binaryCollation);
   assert.equal(like(200)(text), false);
@@ -35,7 +35,7 @@ test('LIKE answers where a pattern nearly fits everywhere, and gives up where bo
   assert.throws(() => like(100_000)(text), /Timeout exceeded/);
 });
 
-test('a long needle that nearly fits everywhere is found', () => {
+test('substring search finds a long string that nearly matches at every position', () => {
   const side = 'a'.repeat(100_000);
   const needle = `${side}b${side}`;
   const before = 'a'.repeat(1_000_000);

@@ -19,7 +19,7 @@ function dice(seed: number): (sides: number) => number {
   };
 }
 
-test('simple patterns find the same with and without the machine', () => {
+test('simple patterns match the same with native RegExp and with the backtracking engine', () => {
   const roll = dice(7);
   const pick = (from: readonly string[]): string => from[roll(from.length)] as string;
   const atoms = [
@@ -71,7 +71,7 @@ test('simple patterns find the same with and without the machine', () => {
   assert.ok(native > 500, `${native} patterns were simple`);
 });
 
-test('a pattern that would take for ever stops within its budget', () => {
+test('patterns that exceed the time, stack or nesting limit fail with the error numbers of MySQL', () => {
   const regex = new Regex('^(a+)+$', FLAGS);
   const text = `${'a'.repeat(60)}!`;
   assert.throws(() => regex.search(text, () => LIMITS).find(0), { errno: 3699 });
@@ -81,7 +81,7 @@ test('a pattern that would take for ever stops within its budget', () => {
   assert.throws(() => new Regex('('.repeat(1_000), FLAGS), { errno: 3700 });
 });
 
-test('a long search finds the same through its pauses, and says once that it is long', () => {
+test('a long search finds the correct matches and calls beforeLong only once', () => {
   const regex = new Regex('(a+)+(b)', FLAGS);
   const text = `${'a'.repeat(14)}!aab ${'a'.repeat(14)}!ab`;
   let told = 0;
@@ -92,7 +92,7 @@ test('a long search finds the same through its pauses, and says once that it is 
   assert.equal(told, 1);
 });
 
-test('a search that was left goes to its end in steps, with other searches between them', () => {
+test('a suspended search can be finished in steps while other searches use the same pattern', () => {
   const regex = new Regex('^(a+)+$', FLAGS);
   const stepsOf = (text: string): number => {
     let rest = (): boolean => true;
@@ -109,7 +109,7 @@ test('a search that was left goes to its end in steps, with other searches betwe
   assert.throws(() => stepsOf(`${'a'.repeat(60)}!`), { errno: 3699 });
 });
 
-test('a letter and its variants, also beyond ASCII, name the same characters', () => {
+test('all case variants of an ASCII letter, including non-ASCII ones, have the same set of variants', () => {
   for (let code = 0; code < 128; code++) {
     for (const variant of caseVariants(code) ?? []) {
       assert.deepEqual(

@@ -40,21 +40,21 @@ const expected = [
   [null, 1, 1, 1, '1', '1.000000000', 1, 1, '1'],
 ];
 
-test('hash aggregation groups, NULL being a group of its own', async () => {
+test('hash aggregation returns one row per group, and treats NULL as one group', async () => {
   assert.deepEqual(
     await rowsOf(new HashAggregation(table(), [compiledColumn(0)], aggregates, testContext())),
     expected,
   );
 });
 
-test('streaming aggregation answers the same over sorted input', async () => {
+test('streaming aggregation over sorted input returns the same rows as hash aggregation', async () => {
   const context = testContext();
   const sorted = new Sort(table(), [{ expression: compiledColumn(0), descending: false }], context);
   const rows = await rowsOf(new StreamingAggregation(sorted, [compiledColumn(0)], aggregates, context));
   assert.deepEqual(rows, [expected[2], expected[0], expected[1]]);
 });
 
-test('streaming aggregation closes groups of many batches', async () => {
+test('streaming aggregation handles groups that span several batches', async () => {
   // Groups of one to four rows, some of them across batches, more than one set of accumulators holds.
   const rows = Array.from({ length: 30_000 }, (_, i) => [Math.floor(i / 4) + (i % 4 === 3 ? 1 : 0), i]);
   const sorted = () => ints(...rows.sort(([a = 0], [b = 0]) => a - b));
@@ -65,7 +65,7 @@ test('streaming aggregation closes groups of many batches', async () => {
   }
 });
 
-test('without groups there is one row, also over nothing', async () => {
+test('aggregation without GROUP BY returns one row for empty input', async () => {
   const empty = () => new Limit(table(), { count: 0, offset: 0 }, testContext());
   const over = [aggregate('count', []), aggregate('sum', [column(1)]), aggregate('bit_and', [column(1)])];
   const nothing = [[0, null, '18446744073709551615']];
@@ -88,7 +88,7 @@ test('sort is stable, NULLs come first; topN agrees with it', async () => {
   assert.deepEqual(top, sorted.slice(1, 4));
 });
 
-test('sort tells keys apart that are next to each other, or equal', async () => {
+test('sort orders adjacent and extreme doubles correctly, and keeps the order of equal ones', async () => {
   for (const keys of [
     [5e-324, 0, 5e-324, 0],
     [1.5, 1.5, 1.5],
@@ -102,7 +102,7 @@ test('sort tells keys apart that are next to each other, or equal', async () => 
   }
 });
 
-test('distinct, union, intersect, except', async () => {
+test('DISTINCT, UNION ALL, INTERSECT and EXCEPT handle duplicates and treat NULLs as equal', async () => {
   const context = testContext();
   const output = table().output;
   const one = () => new Projection(ints([1], [2], [2], [null]), [compiledColumn(0)], context);

@@ -13,7 +13,7 @@ async function join(kind: JoinKind, extra: Partial<JoinOptions> = {}) {
   return rows.sort((a, b) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1));
 }
 
-test('inner and left joins', async () => {
+test('an inner join returns the matches, and a left join adds unmatched rows padded with NULL', async () => {
   const matches = [
     [1, 10, 1, 100],
     [1, 10, 1, 101],
@@ -45,7 +45,7 @@ test('a residual condition decides matches of outer and semi joins', async () =>
   ]);
 });
 
-test('NOT IN answers nothing once a NULL is among the values', async () => {
+test('NOT IN returns no rows if the values contain NULL', async () => {
   assert.deepEqual(await join('null-aware anti'), [[2, 20]]);
   const options: JoinOptions = {
     kind: 'null-aware anti',
@@ -55,7 +55,7 @@ test('NOT IN answers nothing once a NULL is among the values', async () => {
   assert.deepEqual(await rowsOf(new HashJoin(left(), ints([1], [null]), options, testContext())), []);
 });
 
-test('a mark join answers the value of IN', async () => {
+test('a mark join appends the result of IN to each row, including NULL', async () => {
   const options: JoinOptions = {
     kind: 'mark',
     leftKeys: [compiledColumn(0)],
@@ -70,7 +70,7 @@ test('a mark join answers the value of IN', async () => {
   ]);
 });
 
-test('without keys every pair is tried, in bounded portions', async () => {
+test('a join without keys evaluates its condition on every pair of rows', async () => {
   const many = () => ints(...Array.from({ length: 1500 }, (_, i) => [i]));
   const options: JoinOptions = {
     kind: 'inner',

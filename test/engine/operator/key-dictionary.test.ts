@@ -12,7 +12,7 @@ const anyText = fc.option(
 );
 
 for (const name of ['utf8mb4_0900_ai_ci', 'utf8mb4_0900_as_cs', 'utf8mb4_general_ci', 'utf8mb4_bin']) {
-  test(`texts have one number where ${name} calls them equal, before and after two of them begin alike`, () => {
+  test(`strings get the same dictionary id exactly when they are equal under ${name}, also with common prefixes`, () => {
     const collation = findCollation(name);
     assert.ok(collation !== undefined);
     const isEqual = (a: string | null, b: string | null) =>

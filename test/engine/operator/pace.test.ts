@@ -23,7 +23,7 @@ function world() {
   return { state, context };
 }
 
-test('pieces grow while rows are quick, and shrink as soon as they are slow', async () => {
+test('the batch size doubles while rows are fast to process, and drops as soon as they are slow', async () => {
   const { state, context } = world();
   const paced = new Paced(numbers(100), context);
   const pieces: number[] = [];
@@ -38,7 +38,7 @@ test('pieces grow while rows are quick, and shrink as soon as they are slow', as
   assert.deepEqual(rows, [...Array(100).keys()]);
 });
 
-test('a condition in pieces selects the rows of the whole batch, gives way and can be killed', async () => {
+test('a predicate evaluated in chunks selects the same rows, yields between chunks and can be killed', async () => {
   const { state, context } = world();
   const predicate = compileConjunction([call('>', column(0), constant(60))]);
   const source = numbers(100);
@@ -50,14 +50,14 @@ test('a condition in pieces selects the rows of the whole batch, gives way and c
   assert.throws(() => new Pace(context).select(predicate, batch), /killed/);
 });
 
-test('a pattern may take long wherever it stands, unless it is the same for all rows', () => {
+test('an expression with a nested REGEXP counts as potentially slow, unless its arguments are constant', () => {
   const parameter = { kind: 'parameter', index: 0, type: column(0).type } as const;
   assert.equal(mayTakeLong(call('+', call('regexp_like', column(0), parameter), constant(1))), true);
   assert.equal(mayTakeLong(call('+', call('regexp_like', parameter, parameter), column(0))), false);
   assert.equal(mayTakeLong(call('+', column(0), constant(1))), false);
 });
 
-test('so may a function of a long value that was computed, and an expression of thousands of calls', () => {
+test('a function of a computed long string, or thousands of calls, count as potentially slow', () => {
   const text = column(0, fieldTypes.longtext());
   assert.equal(mayTakeLong(call('md5', call('space', column(0)))), true);
   assert.equal(mayTakeLong(call('md5', text)), false);

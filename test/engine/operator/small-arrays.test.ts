@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { newFloat64s, newInt32s, newUint32s } from '../../../engine/vector/small-arrays.ts';
 
-test('small arrays begin as zeros and none lies over another', () => {
+test('pooled small arrays are zero-filled and do not overlap', () => {
   const makers = [newFloat64s, newInt32s, newUint32s];
   const arrays = Array.from({ length: 600 }, (_, i) => {
     const length = (i * 37) % 1100;

@@ -162,7 +162,7 @@ async function check(make: (context: EvaluationContext) => Operator, isOrdered =
   assert.deepEqual(await readdir(join(directory, 'tmp')).catch(() => []), []);
 }
 
-test('sort by each type, and by several keys', async () => {
+test('a sort that spills returns the same rows as in memory, for each type and for several keys', async () => {
   for (const [index] of types.entries()) {
     for (const descending of [false, true]) {
       await check((context) => new Sort(table(), [{ expression: key(index), descending }], context), true);
@@ -174,7 +174,7 @@ test('sort by each type, and by several keys', async () => {
   await check((context) => new Sort(table(), [{ expression: sum, descending: false }], context), true);
 });
 
-test('top-n with an offset, also where it keeps more than memory holds', async () => {
+test('top-N with an offset returns the correct rows, also when they exceed the memory limit', async () => {
   const items = [{ expression: key(1), descending: true }];
   for (const options of [
     { count: 10, offset: 5 },
@@ -190,7 +190,7 @@ test('top-n with an offset, also where it keeps more than memory holds', async (
   }
 });
 
-test('groups with their aggregates', async () => {
+test('hash aggregation that spills returns the same groups as in memory', async () => {
   const aggregates = [
     aggregate('count', []),
     aggregate('sum', [column(2, types[2]!)]),
@@ -206,7 +206,7 @@ test('groups with their aggregates', async () => {
   }
 });
 
-test('aggregates over distinct values', async () => {
+test('DISTINCT aggregates that spill return the same results as in memory', async () => {
   const aggregates = [
     aggregate('count', [column(1, types[1]!)], { distinct: true }),
     aggregate('sum', [column(2, types[2]!)], { distinct: true }),
@@ -217,7 +217,7 @@ test('aggregates over distinct values', async () => {
   }
 });
 
-test('distinct rows and sets', async () => {
+test('DISTINCT, INTERSECT and EXCEPT that spill return the same rows as in memory', async () => {
   await check((context) => new Distinct(table(), context));
   for (const kind of ['intersect', 'except'] as const) {
     for (const all of [false, true]) {
@@ -226,7 +226,7 @@ test('distinct rows and sets', async () => {
   }
 });
 
-test('joins of all kinds, with and without keys', async () => {
+test('joins of every kind that spill return the same rows as in memory, with and without keys', async () => {
   const kinds: readonly JoinKind[] = ['inner', 'left', 'semi', 'anti', 'null-aware anti', 'mark'];
   const width = types.length;
   const residual = compilePredicate(call('>', column(0), { ...column(0), index: width } as ReturnType<typeof column>));
@@ -244,7 +244,7 @@ test('joins of all kinds, with and without keys', async () => {
   );
 });
 
-test('spools and recursion', async () => {
+test('spools and recursive unions that spill return the same rows as in memory', async () => {
   await check((context) => {
     const spool = new Spool(table(), context);
     const outer = new Values([bigintType()], [[1], [2]]);
@@ -279,7 +279,7 @@ test('spools and recursion', async () => {
   });
 });
 
-test('windows hold no more than the peers of a row, and those on disk', async () => {
+test('window functions return the same rows under a tight memory limit, and release memory and files', async () => {
   const functions = [
     compileWindowFunction(resolveWindowFunction('row_number', [], {}, resolveOptions)),
     compileWindowFunction(resolveWindowFunction('dense_rank', [], {}, resolveOptions)),
@@ -302,7 +302,7 @@ test('windows hold no more than the peers of a row, and those on disk', async ()
   }
 });
 
-test('a full disk is an error of the statement, and its files go', async () => {
+test('exceeding the spill quota fails the statement with error 1114 and removes its files', async () => {
   const small = await TemporaryFiles.open(realEnv.disk, { directory: join(directory, 'small'), quotaBytes: 20_000 });
   const context = testContext({
     memory,

@@ -38,7 +38,7 @@ async function windowColumns(functions: ReturnType<typeof windowFunction>[], fra
   return (await rowsOf(window)).map((row) => row.slice(2));
 }
 
-test('ranking functions see peers', async () => {
+test('ranking functions other than ROW_NUMBER give tied rows the same value', async () => {
   const functions = ['row_number', 'rank', 'dense_rank', 'percent_rank', 'cume_dist'].map((name) =>
     windowFunction(name),
   );
@@ -110,7 +110,7 @@ test('apply runs the inner plan for each outer row', async () => {
   await assert.rejects(apply('scalar'), { errno: 1242 });
 });
 
-test('apply asks once for rows that ask the same, unless the answer warned', async () => {
+test('apply reuses the inner result for consecutive equal parameters, unless it raised a warning', async () => {
   const parameters: Datum[] = [null];
   const context = { ...testContext(), parameters };
   let runs = 0;

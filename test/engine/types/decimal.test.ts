@@ -10,7 +10,7 @@ const dec = (text: string): Decimal => {
   return value;
 };
 
-test('text keeps its scale', () => {
+test('parsing and printing a decimal keeps its scale', () => {
   for (const text of ['0', '0.00', '-1.50', '12345678901234567890.123456789', '0.001', '-0.5']) {
     assert.equal(dec(text).toString(), text);
   }
@@ -22,7 +22,7 @@ test('text keeps its scale', () => {
   assert.equal(Decimal.parse(''), undefined);
 });
 
-test('arithmetic', () => {
+test('decimal arithmetic returns the expected value and scale, and undefined for division by zero', () => {
   assert.equal(dec('1.10').add(dec('2.205')).toString(), '3.305');
   assert.equal(dec('1.1').sub(dec('1.10')).toString(), '0.00');
   assert.equal(dec('-1.5').mul(dec('2.25')).toString(), '-3.375');
@@ -49,7 +49,7 @@ test('rounding is half away from zero', () => {
   assert.equal(dec('-2.9').ceil().toString(), '-2');
 });
 
-test('order and one form per number', () => {
+test('decimals compare by value regardless of scale, and normalizing strips trailing zeros', () => {
   assert.equal(dec('1.50').compare(dec('1.5')), 0);
   assert.ok(dec('-1').compare(dec('0.01')) < 0);
   assert.equal(dec('1.5000').normalized().toString(), '1.5');
@@ -80,7 +80,7 @@ test(`sums, products and order agree with bigints (seed ${seed})`, () => {
   );
 });
 
-test('plain numbers are read as those with a blank in front', () => {
+test('a decimal string parses to the same value with and without a leading space', () => {
   const texts = [
     '0',
     '-0',

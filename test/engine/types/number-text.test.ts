@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { doubleCastText, doubleText, floatCastText, floatText } from '../../../engine/index.ts';
 
-test('doubles as results show them and as CAST writes them', () => {
+test('doubles use fixed or scientific notation as expected in result sets and in CAST', () => {
   const cases: [number, string, string][] = [
     [1e14, '100000000000000', '100000000000000'],
     [1e15, '1e15', '1e15'],
@@ -19,7 +19,7 @@ test('doubles as results show them and as CAST writes them', () => {
   }
 });
 
-test('floats have six digits, halves to even', () => {
+test('floats are printed with six significant digits, rounding half to even', () => {
   const cases: [number, string, string][] = [
     [123456.7, '123457', '123457'],
     [16777216, '16777200', '16777200'],

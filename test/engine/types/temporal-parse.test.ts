@@ -9,7 +9,7 @@ import {
   timeText,
 } from '../../../engine/index.ts';
 
-test('datetimes from text, as MySQL answers', () => {
+test('DATETIME strings are parsed as in MySQL', () => {
   const cases: [string, string | null][] = [
     ['2020-1-2', '2020-01-02 00:00:00.000000'],
     ['20-1-2', '2020-01-02 00:00:00.000000'],
@@ -41,7 +41,7 @@ test('datetimes from text, as MySQL answers', () => {
   assert.equal(String(parseDateTime('2020-02-31', { ...strict, invalidDates: true })?.value), '2020-02-31 00:00:00');
 });
 
-test('times from text, as MySQL answers', () => {
+test('TIME strings are parsed as in MySQL', () => {
   const cases: [string, string | null][] = [
     ['10:11', '10:11:00.000000'],
     ['1112', '00:11:12.000000'],
@@ -60,7 +60,7 @@ test('times from text, as MySQL answers', () => {
   }
 });
 
-test('numbers', () => {
+test('numbers convert to DATETIME and TIME values, and invalid ones are rejected', () => {
   assert.equal(String(dateTimeFromNumber(691_231, LENIENT_DATES)?.value), '2069-12-31 00:00:00');
   assert.equal(String(dateTimeFromNumber(200_102_030_405, LENIENT_DATES)?.value), '2020-01-02 03:04:05');
   assert.equal(dateTimeFromNumber(20_201_301, LENIENT_DATES), undefined);

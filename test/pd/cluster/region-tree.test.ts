@@ -11,7 +11,7 @@ const info = (shape: RegionShape, term = 6) => infoOfHeartbeat(aHeartbeat(aRegio
 const idsIn = (tree: RegionTree) => [...tree.values()].map(({ region }) => region.regionId as number);
 const key = (text: string) => text as Key;
 
-test('a split: each half replaces its part, whichever comes first', () => {
+test('the two halves of a split replace the original region in either heartbeat order', () => {
   for (const order of [
     [0, 1],
     [1, 0],
@@ -29,7 +29,7 @@ test('a split: each half replaces its part, whichever comes first', () => {
   }
 });
 
-test('the regions are all there once they have no gap', () => {
+test('the region tree is complete only when its ranges leave no gap', () => {
   const tree = new RegionTree();
   assert.ok(!tree.isWhole);
   tree.put(info({ id: 1, end: 'm' }));
@@ -39,7 +39,7 @@ test('the regions are all there once they have no gap', () => {
   assert.ok(tree.isWhole);
 });
 
-test('a merge: the survivor covers the other, whose late heartbeats are refused', () => {
+test('a merged region replaces its source, whose late heartbeats are rejected', () => {
   const tree = new RegionTree();
   tree.put(info({ id: 1, end: 'm', version: 3 }));
   tree.put(info({ id: 2, start: 'm', version: 3 }));
@@ -49,7 +49,7 @@ test('a merge: the survivor covers the other, whose late heartbeats are refused'
   assert.equal(tree.put(info({ id: 1, end: 'm', version: 4 })), false);
 });
 
-test('of one region the smaller term, version or confVer is stale', () => {
+test('a region heartbeat with a lower term, version or confVer is rejected as stale', () => {
   const tree = new RegionTree();
   tree.put(info({ id: 1, version: 4, confVer: 4 }, 8));
   assert.equal(tree.put(info({ id: 1, version: 4, confVer: 4 }, 7)), false);
@@ -58,7 +58,7 @@ test('of one region the smaller term, version or confVer is stale', () => {
   assert.ok(tree.put(info({ id: 1, version: 4, confVer: 4 }, 8)), 'the same again is welcome');
 });
 
-test('a scan begins with the region that holds its start and ends with the one in front of its end', () => {
+test('a region scan returns the regions that overlap the range, up to the limit', () => {
   const tree = new RegionTree();
   tree.put(info({ id: 1, end: 'd' }));
   tree.put(info({ id: 2, start: 'd', end: 'h' }));
@@ -74,7 +74,7 @@ test('a scan begins with the region that holds its start and ends with the one i
   assert.equal(tree.neighbours(tree.get(3 as RegionId) ?? assert.fail()).left, undefined, 'a gap has no region');
 });
 
-test('whatever heartbeats come in whatever order: ranges are disjoint and the loads add up', () => {
+test('after random heartbeats, region ranges are disjoint and the per-store totals are correct', () => {
   const keys = ['', 'b', 'd', 'f', 'h', 'k'];
   const shape = fc
     .record({

@@ -22,7 +22,7 @@ async function problemsOf({ driver }: SyntheticCluster): Promise<readonly string
   return problems.map(({ condition, message }) => `${condition}: ${message.replace(/ at \S+/, '')}`);
 }
 
-test('a trouble of a store is named with its cause until it ends', async () => {
+test('a fault that a store reports is listed with its cause until it ends', async () => {
   const cluster = await clusterOf(3);
   assert.deepEqual(await problemsOf(cluster), []);
   const replicas = [{ regionId: 7 as RegionId, peerId: 8 as PeerId }];
@@ -38,7 +38,7 @@ test('a trouble of a store is named with its cause until it ends', async () => {
   assert.deepEqual(await problemsOf(cluster), []);
 });
 
-test('a failed and a dead store cost the regions their quorum', async () => {
+test('regions are reported as without a quorum when one store has failed and another is dead', async () => {
   const cluster = await clusterOf(3);
   cluster.reports.set(2, { troubles: [{ kind: 'failed', reason: 'EIO' }] });
   cluster.kill(3);
@@ -50,7 +50,7 @@ test('a failed and a dead store cost the regions their quorum', async () => {
   ]);
 });
 
-test('a replica that its leader cannot reach is named although its store is up', async () => {
+test('a replica that its leader cannot reach is reported although its store is up', async () => {
   const cluster = await clusterOf(3);
   const [region] = cluster.regions;
   const [leader, , peer] = region?.peers ?? [];
@@ -71,7 +71,7 @@ test('missing replicas are a problem only if there are enough stores for them', 
   assert.deepEqual(await problemsOf(cluster), []);
 });
 
-test('the worst problem decides the state, and causes come first', () => {
+test('the worst problem determines the cluster health, and causes are listed first', () => {
   const [down, incomplete] = [problem('store-down', 'a'), problem('status-incomplete', 'b')];
   const lost = problem('quorum-lost', 'c');
   assert.deepEqual(healthOf([]), { state: 'healthy', problems: [] });

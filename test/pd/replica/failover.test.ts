@@ -51,7 +51,7 @@ async function start(seed: number) {
   return { world, counts, leading, failOver };
 }
 
-test('another member leads within 1.3 s, mostly', async () => {
+test('PD leader failover takes at most 1.3 s in the median and 1.6 s at worst', async () => {
   const times: number[] = [];
   for (let seed = 1; seed <= 15; seed++) times.push(await (await start(seed)).failOver());
   times.sort((a, b) => a - b);

@@ -20,7 +20,7 @@ const FIRST: Round = {
   entries: [],
 };
 
-test('a journal gives back what was written, after power cuts too, and nothing of earlier turns', async () => {
+test('after a power cut, the journal returns all durable records and none of an earlier generation', async () => {
   const world = new SimulatedWorld(3);
   const machine = world.machine('pd');
   const open = () => world.settle(Journal.open(machine.disk, '/pd'));
@@ -47,7 +47,7 @@ test('a journal gives back what was written, after power cuts too, and nothing o
   }
 });
 
-test('a journal goes on when the disk is full', async () => {
+test('the preallocated journal accepts appends when the disk is full', async () => {
   const world = new SimulatedWorld(4);
   const { disk } = world.machine('pd');
   await world.settle(disk.makeDirectory('/pd'));

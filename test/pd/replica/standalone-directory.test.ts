@@ -29,7 +29,7 @@ async function leading(world: SimulatedWorld, member: ReplicatedPd): Promise<Pla
   return member.driver;
 }
 
-test('what an earlier version kept is there, and no timestamp or id is repeated', async () => {
+test('a standalone PD directory of an earlier version keeps its state, and repeats no timestamp or id', async () => {
   const world = new SimulatedWorld(1);
   const machine = world.machine('pd');
   await world.settle(machine.disk.makeDirectory('/pd'));
@@ -60,7 +60,7 @@ test('what an earlier version kept is there, and no timestamp or id is repeated'
   );
 });
 
-test('a directory that holds a cluster begins no other group', async () => {
+test('a standalone PD directory starts as a single member, but not as a new multi-member group', async () => {
   const world = new SimulatedWorld(2);
   const machine = world.machine('pd');
   const driver = await world.settle(PlacementDriver.open({ env: machine, directory: '/pd' }));
@@ -76,7 +76,7 @@ test('a directory that holds a cluster begins no other group', async () => {
   assert.ok((await world.settle(Promise.resolve(again.getTs()))) > ts);
 });
 
-test('a driver is made anew from its old directory and from what stores know, once for each occasion', async () => {
+test('PD is rebuilt from its old directory and the state of the stores, once per recovery request', async () => {
   const world = new SimulatedWorld(3);
   const machine = world.machine('pd');
   const lone = await world.settle(PlacementDriver.open({ env: machine, directory: '/pd', clusterId: 77n }));

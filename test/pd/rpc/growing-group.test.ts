@@ -46,7 +46,7 @@ test('a call follows the leadership to a member that has joined since', async (c
   assert.equal(await servedBy(), 2n);
 });
 
-test('a client in use learns of new members, and so outlives the first', async (context) => {
+test('an active client discovers new PD members and keeps working when the first one stops', async (context) => {
   const { state, servers, finder, servedBy } = await grownGroup(context);
   state.skippedMs = 5000;
   await servedBy();

@@ -17,12 +17,12 @@ const region: Region = {
   ],
 };
 
-test('a region, open at its end', () => {
+test('a region without an end key round-trips through protobuf', () => {
   const bytes = metapb.Region.encode(regionToProto(region)).finish();
   assert.deepEqual(regionFromProto(metapb.Region.decode(bytes)), region);
 });
 
-test('a store with labels', () => {
+test('a store with labels round-trips through protobuf', () => {
   const store: StoreDescriptor = {
     storeId: 3 as StoreId,
     address: 'host:20160',
@@ -37,7 +37,7 @@ test('a store with labels', () => {
   assert.deepEqual(storeFromProto(metapb.Store.decode(bytes)), store);
 });
 
-test('a heartbeat of a store, with what is read and written there', () => {
+test('a store heartbeat round-trips through protobuf, with and without traffic statistics', () => {
   const total = {
     bytesRead: 5000,
     keysRead: 70,

@@ -23,7 +23,7 @@ async function connect(context: TestContext) {
   return { client, driver };
 }
 
-test('the transaction safe point stands where clients of TiKV read it, below every service', async (context) => {
+test('on an older PD, the txn safe point is saved where TiKV clients read it, and stops at service safe points', async (context) => {
   const { client, driver } = await connect(context);
   assert.deepEqual(await client.getGcState(), { gcSafePoint: 0n, txnSafePoint: 0n });
   await client.setGcBarrier('backup', ts(300), 60);
@@ -36,7 +36,7 @@ test('the transaction safe point stands where clients of TiKV read it, below eve
   await assert.rejects(client.setGcBarrier('late', ts(200), 60), { name: 'PdError', kind: 'invalid-value' });
 });
 
-test('it never goes back, whoever moves it at the same time', async (context) => {
+test('on an older PD, the txn safe point does not move back when it is advanced concurrently', async (context) => {
   const { client, driver } = await connect(context);
   driver.beforeWrite = () => {
     driver.beforeWrite = () => undefined;
@@ -46,7 +46,7 @@ test('it never goes back, whoever moves it at the same time', async (context) =>
   assert.equal(driver.pairs.get(SAVED)?.value, '900');
 });
 
-test('what only our own driver knows is refused as unsupported', async (context) => {
+test('on an older PD, a Shoal-specific admin request fails as unsupported', async (context) => {
   const { client } = await connect(context);
   await assert.rejects(client.ask({ kind: 'stores' }), { name: 'PdError', kind: 'unsupported' });
 });

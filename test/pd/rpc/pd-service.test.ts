@@ -51,7 +51,7 @@ function failsWith(kind: PdError['kind']) {
   return { name: 'PdError', kind };
 }
 
-test('bootstrap, ids, stores, regions, splits and safe points are the same through gRPC', async (context) => {
+test('the gRPC client matches the local client for bootstrap, ids, stores, regions, splits and safe points', async (context) => {
   const { client, driver } = await serve(context);
   const local = new LocalPdClient(driver());
   assert.equal(client.clusterId, local.clusterId);
@@ -87,7 +87,7 @@ test('bootstrap, ids, stores, regions, splits and safe points are the same throu
   assert.deepEqual(await client.getGcState(), { gcSafePoint: 500n, txnSafePoint: 500n });
 });
 
-test('timestamps of one turn come in one batch and grow over restarts of the server', async (context) => {
+test('concurrently requested timestamps increase strictly, also across PD restarts', async (context) => {
   const { client, restart } = await serve(context);
   let last = 0n;
   for (let life = 0; life < 3; life++) {
@@ -109,7 +109,7 @@ test('timestamps of one turn come in one batch and grow over restarts of the ser
   }
 });
 
-test('who asks for a timestamp while the client is closed, or after, is refused', async (context) => {
+test('timestamp requests fail as unavailable during and after the close of the client', async (context) => {
   const { client } = await serve(context);
   const asked = [Promise.resolve(client.getTs()), client.getTs()];
   await client.close();
@@ -124,7 +124,7 @@ test('a request on a closed client fails as unavailable', async (context) => {
   await assert.rejects(client.getGcState(), { name: 'PdError', kind: 'unavailable' });
 });
 
-test('heartbeats are answered with instructions, and after a restart are asked for again', async (context) => {
+test('PD replies to region heartbeats with operator steps, and the stream reconnects after a restart', async (context) => {
   const { client, restart, driver } = await serve(context);
   await client.bootstrap(aStore(1), aRegion({ id: 2, peers: [aPeer(3, 1)] }));
   for (const id of [2, 3]) await client.putStore(aStore(id));
@@ -157,7 +157,7 @@ test('heartbeats are answered with instructions, and after a restart are asked f
   while (driver().getRegionById(2 as RegionId)?.term !== 8) await new Promise(setImmediate);
 });
 
-test('what clients of TiKV ask at start is answered', async (context) => {
+test('PD serves the requests that TiKV clients send at startup', async (context) => {
   const { channel, client, driver } = await serve(context);
   const service = channel.client(pdpb.PDDefinition);
   const members = await service.getMembers(pdpb.GetMembersRequest.create(), SOON);
@@ -185,7 +185,7 @@ test('what clients of TiKV ask at start is answered', async (context) => {
   assert.equal(checked.status, health.HealthCheckResponse_ServingStatus.SERVING);
 });
 
-test('a stream of region look-ups answers ids in the order of the keys', async (context) => {
+test('streamed region lookups return region ids in the order of the requested keys', async (context) => {
   const { channel, client } = await serve(context);
   const header = pdpb.RequestHeader.create({ clusterId: client.clusterId });
   await client.bootstrap(aStore(1), aRegion({ id: 2, peers: [aPeer(3, 1)] }));
@@ -214,7 +214,7 @@ test('a stream of region look-ups answers ids in the order of the keys', async (
   );
 });
 
-test('older clients move safe points through services', async (context) => {
+test('older clients advance the GC safe point through service safe points', async (context) => {
   const { channel, client } = await serve(context);
   const service = channel.client(pdpb.PDDefinition);
   const header = pdpb.RequestHeader.create({ clusterId: client.clusterId });

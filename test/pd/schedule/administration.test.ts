@@ -33,7 +33,7 @@ async function why(made: SyntheticCluster, subject: 'region' | 'store', id: numb
   return reasons.map(({ about, verdict, text }) => `${about} ${verdict}: ${text}`).join('\n');
 }
 
-test('settings are kept as text, checked, and heeded at once', async () => {
+test('PD settings are read and set as text, and invalid names and values are rejected', async () => {
   const made = await cluster(1);
   const { 'max-store-down-time': downTime, 'max-replicas': replicas } = await ask(made, { kind: 'settings' });
   assert.deepEqual([downTime, replicas], ['30m', '3']);
@@ -45,7 +45,7 @@ test('settings are kept as text, checked, and heeded at once', async () => {
   await assert.rejects(set('toString', '1'), /there is no setting toString; there are max-replicas/);
 });
 
-test('a region whose replica is lost says which rule it waits for', async () => {
+test('the diagnosis of a region with a lost replica explains what its repair waits for', async () => {
   const made = await cluster(2);
   assert.match(await why(made, 'region', FIRST), /^replicas fine: 3 of 3, all on stores that are up$/m);
   made.kill(3);
@@ -67,7 +67,7 @@ test('a region whose replica is lost says which rule it waits for', async () => 
   assert.ok(await made.world.run(5 * MINUTE_MS, () => made.isComplete(3)));
 });
 
-test('a scheduler that is paused says so, and leaders leave a store that is to lead nothing', async () => {
+test('a paused scheduler is reported as paused, and evict-leaders moves all leaders off a store', async () => {
   const made = await cluster(3);
   await ask(made, { kind: 'pause-scheduler', name: 'balance-leader-scheduler' });
   assert.match(await why(made, 'region', FIRST), /leader forbidden: balance-leader is paused/);
@@ -81,7 +81,7 @@ test('a scheduler that is paused says so, and leaders leave a store that is to l
   assert.ok(await made.world.run(5 * MINUTE_MS, () => made.leadersOn(1) >= 2));
 });
 
-test('an operator of an administrator is carried out, or refused with the reason', async () => {
+test('a manually added operator is executed, or rejected with the reason', async () => {
   const made = await cluster(4, 4);
   await ask(made, { kind: 'set', name: 'region-schedule-limit', value: '0' });
   const { leaderStoreId, peers } = await ask(made, { kind: 'region', regionId: FIRST });
@@ -102,13 +102,13 @@ test('an operator of an administrator is carried out, or refused with the reason
   await assert.rejects(why(made, 'region', 5), /region 5 is not known/);
 });
 
-test('what is no question is refused', () => {
+test('a malformed or unknown admin request is rejected', () => {
   for (const text of ['', 'null', '[]', '{"kind":"toString"}', '{"kind":"region"}', '{"kind":"region","regionId":"1"}'])
     assert.throws(() => parseQuestion(text), /malformed or not supported/, text);
   assert.deepEqual(parseQuestion('{"kind":"region","regionId":1}'), { kind: 'region', regionId: 1 });
 });
 
-test('columnar nodes keep their shares until one joins or is taken out', async () => {
+test('columnar nodes keep their shard numbers on a rejoin, and are renumbered when one is removed', async () => {
   const made = await cluster(11);
   const addresses = async (): Promise<readonly string[]> =>
     (await ask(made, { kind: 'columnar-nodes' })).map(({ share, address }) => `${share} ${address}`);

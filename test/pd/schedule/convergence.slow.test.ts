@@ -43,7 +43,7 @@ test('a balanced cluster is left alone', async () => {
   assert.equal(cluster.instructions, instructions, 'nothing swings');
 });
 
-test('replicas of a store that stays away are replaced, of one that comes back soon are not', async () => {
+test('the replicas of a down store are replaced only after max-store-down-time', async () => {
   const world = new SimulatedWorld(3);
   const cluster = await SyntheticCluster.make(world, 5, { ...swift, maxStoreDownMs: 10 * MINUTE_MS });
   cluster.spread(50, (at) => [(at % 5) + 1, ((at + 1) % 5) + 1, ((at + 2) % 5) + 1]);
@@ -55,7 +55,7 @@ test('replicas of a store that stays away are replaced, of one that comes back s
   assert.equal(cluster.peersOn(2), 0);
 });
 
-test('a store that is removed is emptied, buried and never comes back', async () => {
+test('a removed store is drained, becomes a tombstone and cannot rejoin', async () => {
   const world = new SimulatedWorld(4);
   const cluster = await SyntheticCluster.make(world, 4, swift);
   cluster.spread(80, (at) => [(at % 4) + 1, ((at + 1) % 4) + 1, ((at + 2) % 4) + 1]);
@@ -80,7 +80,7 @@ test('the limit of a store bounds how many peers it gets in a minute', async () 
   assert.ok(moved > 20 && moved <= 4 * 15 + 5, `${moved} moves in four minutes`);
 });
 
-test('scattered regions lie evenly though their cluster was even before', async () => {
+test('scatter spreads the given regions evenly even if the cluster is already balanced', async () => {
   const world = new SimulatedWorld(6);
   const cluster = await SyntheticCluster.make(world, 6, { ...swift, regionScheduleLimit: 0, leaderScheduleLimit: 0 });
   cluster.spread(48, (at) => (at < 24 ? [1, 2, 3] : [4, 5, 6]));

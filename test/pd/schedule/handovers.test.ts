@@ -16,7 +16,7 @@ async function start(seed: number, leaderScheduleLimit: number): Promise<Synthet
 
 const leaders = (cluster: SyntheticCluster): readonly number[] => [1, 2, 3].map((id) => cluster.leadersOn(id));
 
-test('scattered regions hand over a few at a time', async () => {
+test('scatter transfers only a few leaders at a time', async () => {
   const cluster = await start(1, 0);
   const { world, driver } = cluster;
   await world.settle(driver.scatterRegions(cluster.regions.map(({ regionId }) => regionId)));
@@ -30,7 +30,7 @@ test('scattered regions hand over a few at a time', async () => {
   assert.ok(most <= 8, `${most} leaders moved in 20 ms`);
 });
 
-test('leaders of regions that were just split stay for a while', async () => {
+test('the leaders of newly split regions are balanced only after a delay', async () => {
   const cluster = await start(2, 4);
   const { world, driver } = cluster;
   driver.reportBatchSplit(cluster.regions);
@@ -39,7 +39,7 @@ test('leaders of regions that were just split stay for a while', async () => {
   assert.ok(await world.run(10_000, () => Math.max(...leaders(cluster)) <= 43), `${leaders(cluster)}`);
 });
 
-test('they stay as long as the split goes on, but no longer than a minute', async () => {
+test('ongoing splits delay leader balancing, but for no more than a minute', async () => {
   const cluster = await start(3, 4);
   const { world, driver } = cluster;
   driver.reportBatchSplit(cluster.regions);
@@ -57,7 +57,7 @@ test('they stay as long as the split goes on, but no longer than a minute', asyn
 
 for (const isScattered of [false, true]) {
   const how = isScattered ? 'are scattered' : 'are balanced';
-  test(`after a long split leaders ${how} at the pace at which their regions were made`, async () => {
+  test(`after a long series of splits, leaders ${how} at the rate at which the regions were created`, async () => {
     const cluster = await start(3, 4);
     const { world, driver, regions } = cluster;
     const steps = 20;

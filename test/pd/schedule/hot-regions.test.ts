@@ -80,7 +80,7 @@ function carriedOut(
   return moved;
 }
 
-test('a region is hot as long as it is read much, and its rate forgets', () => {
+test('a heavily read region becomes hot, and its rate decays when the reads stop', () => {
   const { view, hot } = busyFirst([1000]);
   const region = 0 as RegionId;
   assert.deepEqual({ ...hot.get(region)?.read }, { bytes: 100_000, keys: 1000, requests: 1000, degree: 3 });
@@ -94,7 +94,7 @@ test('a region is hot as long as it is read much, and its rate forgets', () => {
   assert.equal(hot.loadOf(FIRST), 0);
 });
 
-test('its load follows the leader at once, and a report of the former one is not believed', () => {
+test('the load of a hot region moves with its leader, and reports of the former leader are ignored', () => {
   const { view, hot } = busyFirst([1000]);
   const info = infoOf(0, SECOND);
   view.regions.put(info);
@@ -105,7 +105,7 @@ test('its load follows the leader at once, and a report of the former one is not
   assert.equal(hot.get(0 as RegionId)?.read.requests, 1000, 'the former leader knows nothing of it any more');
 });
 
-test('hot regions are led by different stores in the end, and stay there', () => {
+test('the leaders of hot regions are spread across the stores and then stay', () => {
   const { view, hot } = busyFirst([900, 800, 700, 600, 500, 400, 300, 200, 100]);
   const moved = carriedOut(view, balanceHotRegion);
   assert.ok(moved.length >= 4 && moved.length <= 7, `${moved.length} moves`);
@@ -114,12 +114,12 @@ test('hot regions are led by different stores in the end, and stay there', () =>
   assert.deepEqual(carriedOut(view, balanceHotRegion), []);
 });
 
-test('nothing is moved for a moment of load, nor a region that is all there is to do', () => {
+test('no leader is moved for a brief load spike or for a single hot region', () => {
   assert.deepEqual(carriedOut(busyFirst([900, 800, 700], 2).view, balanceHotRegion), []);
   assert.deepEqual(carriedOut(busyFirst([5000]).view, balanceHotRegion), []);
 });
 
-test('equal counts of leaders do not bring the hot regions together again', () => {
+test('leader balancing does not move hot regions back onto one store', () => {
   const { view } = busyFirst([3000, 3000, 10, 10, 10, 10, 10, 10, 10]);
   carriedOut(view, balanceHotRegion);
   carriedOut(view, balanceLeader);

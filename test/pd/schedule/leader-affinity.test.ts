@@ -115,7 +115,7 @@ test('a short burst of requests moves no leader', async () => {
   assert.equal(cluster.instructions, 0);
 });
 
-test('nodes whose clients use different regions each get their own', async () => {
+test('if the clients of each node use different regions, each node gets the leaders of its regions', async () => {
   const ownerOf = (at: number): number => (at < 20 ? 1 : 3);
   const { leaders, run } = await start({ requests: (storeId, at) => (storeId === ownerOf(at) ? 30 : 0) });
   await run(60);
@@ -158,7 +158,7 @@ test('regions that commit together gather on one store, and stay apart for ten m
   assert.equal(new Set(leaders(6)).size, 1);
 });
 
-test('an even load that starts and stops gives no claims to nodes that report at different times', () => {
+test('an even load that starts and stops creates no leader affinity when nodes report at different times', () => {
   for (let startS = 10; startS < 20; startS++) {
     const activities = new StoreActivities();
     for (let nowS = 0; nowS < 80; nowS++) {

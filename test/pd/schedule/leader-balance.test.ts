@@ -24,7 +24,7 @@ class WatchedTree extends RegionTree {
   }
 }
 
-test('a store that has joined a large cluster gets its leaders without a search at all the others', () => {
+test('moving leaders to a new store in a large cluster searches only a few of the other stores', () => {
   const regions = new WatchedTree();
   const count = STORES * LED_BY_EACH;
   const keyOf = (at: number): string => String(at).padStart(5, '0');

@@ -100,7 +100,7 @@ test('stores that join a busy cluster get their share', async () => {
   }
 });
 
-test('a light load splits nothing, nor does any load if the setting is 0', async () => {
+test('no region is split under a light load, or under any load if the split threshold is 0', async () => {
   for (const cluster of [await loaded(3, 10), await loaded(3, 100, { hotRegionSplitLoad: 0 })]) {
     await cluster.world.run(3 * MINUTE_MS);
     assert.equal(cluster.regions.length, 1);

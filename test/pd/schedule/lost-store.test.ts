@@ -28,7 +28,7 @@ async function stateOf({ driver, world }: SyntheticCluster, storeId: number): Pr
   return stores.find((store) => store.storeId === storeId)?.state;
 }
 
-test('a silent store is disconnected, then down, and up again when it is back', async () => {
+test('a silent store becomes disconnected, then down, and its replicas are rebuilt elsewhere', async () => {
   const made = await cluster(1, 4, { maxStoreDownMs: 5 * MINUTE_MS });
   assert.equal(await stateOf(made, 2), 'up');
   made.kill(2);
@@ -39,7 +39,7 @@ test('a silent store is disconnected, then down, and up again when it is back', 
   assert.ok(await made.world.run(5 * MINUTE_MS, () => made.isComplete(3)), 'the fourth store has its replicas');
 });
 
-test('an empty disk takes the place of a lost store at its address', async () => {
+test('a new empty store at the address of a lost store replaces it and receives its replicas', async () => {
   const made = await cluster(2, 3);
   made.kill(2);
   const asking = made.driver.putStore(newcomer(7, 2));
@@ -58,7 +58,7 @@ test('an empty disk takes the place of a lost store at its address', async () =>
   await assert.rejects(made.world.settle(made.driver.putStore(aStore(2))), /store 2 was permanently removed/);
 });
 
-test('the address of a store that lives is not given away', async () => {
+test('a new store cannot register the address of a running store', async () => {
   const made = await cluster(3, 3);
   const put = (): Promise<void> => made.world.settle(made.driver.putStore(newcomer(7, 2)));
   await assert.rejects(put(), { kind: 'unavailable' });
@@ -67,7 +67,7 @@ test('the address of a store that lives is not given away', async () => {
   assert.equal(await stateOf(made, 2), 'up');
 });
 
-test('a store without which regions have no majority is not replaced', async () => {
+test('a lost store cannot be replaced if regions need it for their quorum', async () => {
   const made = await cluster(4, 3);
   made.kill(2);
   await made.world.run(31_000);
@@ -82,7 +82,7 @@ test('a store without which regions have no majority is not replaced', async () 
   assert.equal(await stateOf(made, 2), 'disconnected');
 });
 
-test('a store is only removed while others can take what it holds', async () => {
+test('a store can be removed only if enough others are up, and the removal can be cancelled', async () => {
   const made = await cluster(5, 3);
   await assert.rejects(
     made.world.settle(made.driver.removeStore(3 as StoreId)),
@@ -95,7 +95,7 @@ test('a store is only removed while others can take what it holds', async () => 
   assert.equal(await stateOf(made, 3), 'up');
 });
 
-test('what waits for a lost store is given up, so that its region gets another replica', async () => {
+test('an operator whose target store is lost is cancelled without waiting for its timeout', async () => {
   const made = await cluster(6, 5, { maxStoreDownMs: MINUTE_MS });
   const region = made.regions.find(({ peers }) => peers.every(({ storeId }) => storeId !== 5));
   assert.ok(region !== undefined);
@@ -107,7 +107,7 @@ test('what waits for a lost store is given up, so that its region gets another r
   assert.ok(await made.world.run(31_000, () => !made.driver.isScheduling(region.regionId)), 'not after ten minutes');
 });
 
-test('a store is emptied without waiting for the patrol to come by its regions', async () => {
+test('a removed store is drained without waiting for the region patrol', async () => {
   const schedule = { ...swift, patrolBatch: 1, pausedSchedulers: ['balance-region', 'balance-leader'] as const };
   const made = await SyntheticCluster.make(new SimulatedWorld(9), 4, schedule);
   made.spread(600, (at) => [1, 2, at % 20 === 0 ? 4 : 3]);

@@ -7,7 +7,7 @@ const MINUTE_MS = 60_000;
 const MEGABYTE = 1 << 20;
 const swift = { storeLimitPerMinute: 6000 };
 
-test('small neighbours become one, on the same stores first, but not within an hour of the start', async () => {
+test('small adjacent regions on different stores are merged, but not in the first hour after PD starts', async () => {
   const world = new SimulatedWorld(11);
   const cluster = await SyntheticCluster.make(world, 4, swift);
   cluster.spread(40, (at) => [(at % 4) + 1, ((at + 1) % 4) + 1, ((at + 2) % 4) + 1], MEGABYTE);
@@ -16,7 +16,7 @@ test('small neighbours become one, on the same stores first, but not within an h
   assert.ok(await world.run(60 * MINUTE_MS, () => cluster.regions.length === 1), `${cluster.regions.length} are left`);
 });
 
-test('regions are merged up to a size, and none beyond', async () => {
+test('merging stops once the regions reach the size limit', async () => {
   const world = new SimulatedWorld(12);
   const cluster = await SyntheticCluster.make(world, 3, { ...swift, splitMergeIntervalMs: MINUTE_MS });
   cluster.spread(30, () => [1, 2, 3], 20 * MEGABYTE);
@@ -28,7 +28,7 @@ test('regions are merged up to a size, and none beyond', async () => {
   assert.equal(cluster.instructions, instructions, 'then there is peace');
 });
 
-test('a region that nobody has measured is left alone', async () => {
+test('a region of unknown size is not merged', async () => {
   const world = new SimulatedWorld(13);
   const cluster = await SyntheticCluster.make(world, 3, { ...swift, splitMergeIntervalMs: MINUTE_MS });
   cluster.spread(10, () => [1, 2, 3], 0);
@@ -36,7 +36,7 @@ test('a region that nobody has measured is left alone', async () => {
   assert.equal(cluster.regions.length, 10);
 });
 
-test('both halves of a merge are free for other things as soon as it is done', async () => {
+test('no operator remains on a region after its merge has completed', async () => {
   const world = new SimulatedWorld(14);
   const cluster = await SyntheticCluster.make(world, 3, { ...swift, splitMergeIntervalMs: MINUTE_MS });
   cluster.spread(2, () => [1, 2, 3], MEGABYTE);

@@ -36,7 +36,7 @@ function replacing(): { readonly operators: OperatorController; heard(info: Regi
   return { operators, heard: (info) => operators.advance(info, DEFAULT_SCHEDULE, 0)?.kind };
 }
 
-test('an operator goes on through the changes that are its own', () => {
+test('an operator continues through the epoch changes that its own steps cause', () => {
   const { operators, heard } = replacing();
   const { regionId } = infoOf(5).region;
   const learner = aPeer(14, 4, 'learner');
@@ -50,7 +50,7 @@ test('an operator goes on through the changes that are its own', () => {
   assert.equal(operators.find(regionId)?.state, 'success');
 });
 
-test('an operator is given up when somebody else removes the replica it added', () => {
+test('an operator is cancelled if another change removes the peer that it added', () => {
   const { operators, heard } = replacing();
   const { regionId } = infoOf(5).region;
   const learner = aPeer(14, 4, 'learner');
@@ -60,7 +60,7 @@ test('an operator is given up when somebody else removes the replica it added', 
   assert.equal(operators.find(regionId)?.state, 'cancelled');
 });
 
-test('an operator is given up when the members changed before it was heard of', () => {
+test('an operator is cancelled if the membership changed before its first step', () => {
   const { operators, heard } = replacing();
   assert.equal(heard(infoOf(6, [aPeer(11, 1), aPeer(12, 2), aPeer(15, 5)])), undefined);
   assert.equal(operators.find(infoOf(5).region.regionId)?.state, 'cancelled');

@@ -100,7 +100,7 @@ const SETTLED: readonly {
 ];
 
 for (const [at, { name, rules, override = true, shapes: expected }] of SETTLED.entries()) {
-  test(`${name}: regions come to lie so, and stay`, async () => {
+  test(`${name}: replicas converge to the placement rules and then stay`, async () => {
     const made = await zoned(10 + at);
     await put(made, rules, override);
     await made.world.run(5 * MINUTE_MS);
@@ -117,7 +117,7 @@ for (const [at, { name, rules, override = true, shapes: expected }] of SETTLED.e
   });
 }
 
-test('regions are split where other rules begin, hold them there only, and are not merged over the border', async () => {
+test('regions are split at the boundaries of a placement rule, and not merged across them while it exists', async () => {
   const made = await zoned(20, 3);
   const borders = { start_key: hex('00000001a'), end_key: hex('00000001c') };
   await put(made, [rule('table', 'voter', 3, { ...borders, ...inZone('a', 'b') })]);
@@ -141,7 +141,7 @@ test('regions are split where other rules begin, hold them there only, and are n
   assert.equal(new Set(made.regions[0]?.peers.map(({ storeId }) => ZONES[storeId])).size, 3);
 });
 
-test('replicas move apart when a better place comes, in the order of the labels', async () => {
+test('replicas move to a store that improves their isolation according to location-labels', async () => {
   const made = await SyntheticCluster.make(new SimulatedWorld(21), 0, swift);
   for (const [id, labels] of ['zone=a,host=x', 'zone=a,host=y', 'zone=b,host=x'].entries()) {
     await made.addStore(id + 1, labels);
@@ -193,7 +193,7 @@ const REFUSED: readonly (readonly [name: string, rules: readonly RuleJson[], mes
   ['too many', [rule('x', 'voter', 16)], /ask for 16 replicas; the maximum is 15/],
 ];
 
-test('what cannot be kept is refused with the reason, and nothing changes', async () => {
+test('invalid placement rules are rejected with the reason, and the existing rules stay', async () => {
   const made = await zoned(22, 1);
   for (const [name, rules, message] of REFUSED) await assert.rejects(put(made, rules), message, name);
   const kept = await ask(made, { kind: 'rules', prefix: '' });
@@ -204,7 +204,7 @@ test('what cannot be kept is refused with the reason, and nothing changes', asyn
   await assert.rejects(ask(made, { kind: 'change-rules', dropped: [{ groupId: 'test', id: 'x' }] }), /no rule test\/x/);
 });
 
-test('a rule that lacks stores is named by why, until there is one', async () => {
+test('why-region reports a placement rule with too few matching stores until one is added', async () => {
   const made = await zoned(23, 1);
   await put(made, [rule('three', 'voter', 3, inZone('a'))]);
   await made.world.run(2 * MINUTE_MS);

@@ -18,7 +18,7 @@ async function threeStores(seed: number): Promise<SyntheticCluster> {
   return cluster;
 }
 
-test('the leaders of a slow store go elsewhere, and come back when it has recovered', async () => {
+test('leaders are evicted from a slow store, and return when it has recovered', async () => {
   const cluster = await threeStores(1);
   cluster.slowScores.set(2, 79);
   await cluster.world.run(2 * MINUTE_MS);
@@ -33,7 +33,7 @@ test('the leaders of a slow store go elsewhere, and come back when it has recove
   assert.equal(cluster.moves, 0, 'replicas stay where they are');
 });
 
-test('when several stores are slow, leaders stay', async () => {
+test('no leaders are evicted when several stores are slow', async () => {
   const cluster = await threeStores(2);
   for (const id of [1, 3]) cluster.slowScores.set(id, 100);
   const { instructions } = cluster;

@@ -16,13 +16,13 @@ async function clusterFile() {
   return { open, text, write };
 }
 
-test('a digit that changed on the disk is noticed, and the file named', async () => {
+test('PD fails to open a state file with a changed digit, and names the file', async () => {
   const { open, text, write } = await clusterFile();
   await write(text.replace(/"idBound": \d/, '"idBound": 9'));
   await assert.rejects(open(), (error) => error instanceof DiskError && error.message.startsWith(PATH));
 });
 
-test('files of earlier versions have no checksum', async () => {
+test('PD opens a state file of an earlier version that has no checksum', async () => {
   const { open, text, write } = await clusterFile();
   await write(text.replace(/,\n "checksum": "\w+"/, ''));
   await (await open()).close();

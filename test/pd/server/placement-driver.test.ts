@@ -42,7 +42,7 @@ test('a cluster is bootstrapped once, by a store with the whole key space', asyn
   );
 });
 
-test('what was answered survives crashes: cluster id, ids, stores, safe points, timestamps', async () => {
+test('the cluster id, allocated ids, stores, safe points and timestamps survive PD crashes', async () => {
   const { world, machine, client: first } = await bootstrapped(7);
   let client = first;
   let lastTs = 0n as Ts;
@@ -70,7 +70,7 @@ test('what was answered survives crashes: cluster id, ids, stores, safe points, 
   }
 });
 
-test('a disk that fails makes the driver unavailable and changes nothing', async () => {
+test('a request that PD cannot persist fails as unavailable and changes nothing', async () => {
   const { world, machine, client } = await bootstrapped(3);
   machine.disk.failNext('sync', 'ENOSPC');
   await assert.rejects(world.settle(client.putStore(aStore(5))), rejectsWith('unavailable'));
@@ -79,7 +79,7 @@ test('a disk that fails makes the driver unavailable and changes nothing', async
   assert.equal((await client.getStore(5 as StoreId))?.address, 'store-5:20160');
 });
 
-test('a store that is known where it is starts again, though the disk is full', async () => {
+test('with a full PD disk, a known store can register again if its address and labels are unchanged', async () => {
   const { world, machine, client } = await bootstrapped(3);
   await world.settle(client.putStore(aStore(5)));
   const startsAs = (store: Parameters<typeof client.putStore>[0]) => {
@@ -91,7 +91,7 @@ test('a store that is known where it is starts again, though the disk is full', 
   await assert.rejects(startsAs(aStore(5, { labels: [{ key: 'zone', value: 'b' }] })), rejectsWith('unavailable'));
 });
 
-test('a store joins unless it is too old, nameless, gone for good, or at the address of another', async () => {
+test('a store cannot register with an old or invalid version, id 0, or the address of another store', async () => {
   const { world, client } = await bootstrapped(4);
   const joins = (store: Parameters<typeof client.putStore>[0]) => world.settle(client.putStore(store));
   await joins(aStore(2, { version: '8.5.7' }));
@@ -118,7 +118,7 @@ test('a store joins unless it is too old, nameless, gone for good, or at the add
   assert.ok(((await client.getStore(2 as StoreId))?.lastHeartbeatMs ?? 0) > 0);
 });
 
-test('a split is known when it is reported, led where the whole was, and a restart remembers it', async () => {
+test('a reported split is visible at once with the original leader store, and survives a PD restart', async () => {
   const { world, machine, client } = await bootstrapped(5);
   const whole = aRegion({ id: 2 });
   client.regionHeartbeat(aHeartbeat(whole, { term: 9 }));
@@ -143,14 +143,14 @@ test('a split is known when it is reported, led where the whole was, and a resta
   assert.equal((await again.getRegionById(2 as RegionId))?.region.epoch.version, 2, 'a late heartbeat changes nothing');
 });
 
-test('the state of another format is refused', async () => {
+test('PD rejects a state file of an unknown format', async () => {
   const world = new SimulatedWorld(2);
   const machine = world.machine('pd');
   await world.settle(machine.disk.replaceFile('/pd/cluster', Buffer.from('{"format":99}')));
   await assert.rejects(opened(world, machine), /format 99/);
 });
 
-test('ids that stores and regions have are not handed out again, though the state is an old copy', async () => {
+test('PD with an outdated state file allocates ids above those that stores and regions report', async () => {
   const { world, machine, client } = await bootstrapped(9);
   const asFoundLater = await world.settle(machine.disk.readFile('/pd/cluster'));
   assert.ok(asFoundLater !== undefined);
@@ -165,7 +165,7 @@ test('ids that stores and regions have are not handed out again, though the stat
   assert.equal(await world.settle(restored.allocateIds(1)), first + 2701);
 });
 
-test('a state that was put back from a backup hands out no id that was handed out since', async () => {
+test('PD restored from a backup does not reuse ids that were allocated after the backup', async () => {
   const { world, machine, client } = await bootstrapped(10);
   await world.run(60_000);
   const backup = await world.settle(machine.disk.readFile('/pd/cluster'));

@@ -21,7 +21,7 @@ class WatchedDisk extends SimulatedDisk {
   }
 }
 
-test('closing waits for the write under way and then writes what came meanwhile', async () => {
+test('closing the region file waits for the running write and then saves later changes', async () => {
   const world = new SimulatedWorld(1);
   const { timers } = world.machine('pd');
   const disk = new WatchedDisk({ queue: world.queue, random: new SeededRandom(1) });
@@ -47,7 +47,7 @@ test('closing waits for the write under way and then writes what came meanwhile'
   );
 });
 
-test('closing waits for a write under way that nothing came after', async () => {
+test('closing the region file waits for the running write when there are no later changes', async () => {
   const world = new SimulatedWorld(1);
   const { timers } = world.machine('pd');
   const disk = new WatchedDisk({ queue: world.queue, random: new SeededRandom(1) });

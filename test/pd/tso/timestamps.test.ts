@@ -5,7 +5,7 @@ import { LocalOracle, SAVE_AHEAD_MS, TimestampState } from '../../../pd/index.ts
 import { SimulatedWorld } from '../../simulation/env/index.ts';
 import { fc } from '../../support/fast-check.ts';
 
-test('strictly increasing under any clock, across restarts at the durable bound', () => {
+test('timestamps increase strictly under any clock, also across restarts from the persisted bound', () => {
   const step = fc.oneof(
     fc.record({ kind: fc.constant('take' as const), count: fc.integer({ min: 1, max: 100_000 }) }),
     fc.record({ kind: fc.constant('clock' as const), byMs: fc.integer({ min: -5000, max: 10_000 }) }),
@@ -53,7 +53,7 @@ test('the local oracle never repeats a timestamp across crashes and clock jumps'
   }
 });
 
-test('timestamps go on while the disk is full, and after a restart on it', async () => {
+test('timestamps are still allocated while the disk is full, also after a restart', async () => {
   const world = new SimulatedWorld(3);
   const machine = world.machine('pd');
   const open = () => LocalOracle.open({ clock: machine.clock, disk: machine.disk, path: '/pd/tso' });
@@ -73,7 +73,7 @@ test('timestamps go on while the disk is full, and after a restart on it', async
   }
 });
 
-test('raised timestamps stay above, whatever the clock says and through a crash', async () => {
+test('after the TSO is raised ahead of the clock, timestamps stay above that value, also after a crash', async () => {
   const world = new SimulatedWorld(4);
   const machine = world.machine('pd');
   const open = () => LocalOracle.open({ clock: machine.clock, disk: machine.disk, path: '/pd/tso' });
@@ -89,7 +89,7 @@ test('raised timestamps stay above, whatever the clock says and through a crash'
   assert.ok((await world.settle(Promise.resolve(next.getTs()))) > first);
 });
 
-test('a damaged bound file is refused', async () => {
+test('a damaged TSO bound file is rejected', async () => {
   const world = new SimulatedWorld(1);
   const { clock, disk } = world.machine('pd');
   await world.settle(disk.replaceFile('/pd/tso', Buffer.from('nonsense')));

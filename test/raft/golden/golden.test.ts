@@ -16,7 +16,7 @@ for (const kind of ['interaction', 'confchange', 'quorum'] satisfies Kind[]) {
   }
 }
 
-test('the runner tells a wrong output from a right one', () => {
+test('the golden file runner reports a mismatch with its line, expected and actual output', () => {
   const text = 'vote cfg=(1,2) votes=(y,_)\n----\nVoteWon\n';
   assert.deepEqual(runFile(text, 'quorum', 'structural'), [
     { line: 1, command: 'vote', expected: 'VoteWon', actual: 'VotePending' },

@@ -30,7 +30,7 @@ function propose(net: Net, count: number): void {
   net.settle();
 }
 
-test('proposals of a turn go out in one message per follower, and so does what they commit', () => {
+test('batched proposals reach each follower in one append, followed by one commit index update', () => {
   const net = elected(BATCHED);
   propose(net, 10);
   assert.deepEqual(
@@ -43,7 +43,7 @@ test('proposals of a turn go out in one message per follower, and so does what t
   );
 });
 
-test('a lazy leader tells what is committed with the next entries', () => {
+test('with lazy commit broadcast, followers learn the commit index from the next append', () => {
   const net = elected(LAZY);
   propose(net, 3);
   assert.deepEqual(
@@ -61,7 +61,7 @@ test('a lazy leader tells what is committed with the next entries', () => {
   );
 });
 
-test('a lazy leader tells what is committed when it is asked to, once', () => {
+test('with lazy commit broadcast, announceCommit sends the commit index only once', () => {
   const net = elected(LAZY);
   propose(net, 1);
   assert.equal(net.node(1).hasUnsentCommit, true);
@@ -76,7 +76,7 @@ test('a lazy leader tells what is committed when it is asked to, once', () => {
   assert.deepEqual(net.appliedBy(3), ['0']);
 });
 
-test('heartbeats tell what is committed', () => {
+test('with lazy commit broadcast, followers learn the commit index from a heartbeat', () => {
   const net = elected(LAZY);
   propose(net, 1);
   net.node(1).tick();
@@ -84,7 +84,7 @@ test('heartbeats tell what is committed', () => {
   assert.deepEqual(net.appliedBy(2), ['0']);
 });
 
-test('a read of a follower makes the leader tell what is committed', () => {
+test('with lazy commit broadcast, a follower read makes the leader send the commit index', () => {
   const net = elected(LAZY);
   propose(net, 1);
   net.node(2).readIndex(bytes('read'));
@@ -92,7 +92,7 @@ test('a read of a follower makes the leader tell what is committed', () => {
   assert.deepEqual(net.appliedBy(2), ['0']);
 });
 
-test('what does not fit a message goes out in further ones, as far as the window allows', () => {
+test('a batch above maxSizePerMsg is sent in several appends, up to maxInflightMsgs', () => {
   const net = new Net(3, { ...BATCHED, maxSizePerMsg: 4, maxInflightMsgs: 3 });
   net.elect(1);
   net.settle();

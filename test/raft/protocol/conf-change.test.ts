@@ -34,7 +34,7 @@ test('conf changes survive encoding', () => {
   );
 });
 
-test('the bytes are those of eraftpb', () => {
+test('a conf change encodes to the same bytes as in eraftpb', () => {
   const add: ConfChange = { kind: 'ConfChange', type: 'AddLearnerNode', nodeId: 300, context: bytes('c') };
   assert.equal(Buffer.from(encodeConfChange(add).data).toString('hex'), '100218ac02220163');
   const { type, data } = encodeConfChange(asConfChangeV2(add));
@@ -42,11 +42,11 @@ test('the bytes are those of eraftpb', () => {
   assert.equal(Buffer.from(data).toString('hex'), '1205080210ac021a0163');
 });
 
-test('truncated bytes are refused', () => {
+test('decoding a truncated conf change fails', () => {
   assert.throws(() => decodeConfChange({ type: 'EntryConfChangeV2', data: bytes('\x12\x05\x08') }), /truncated record/);
 });
 
-test('the text form is read back', () => {
+test('a conf change round-trips through its text form', () => {
   fc.assert(
     fc.property(fc.array(single), (changes) =>
       assert.deepEqual(parseConfChanges(describeConfChanges(changes)), changes),
@@ -76,7 +76,7 @@ test('a second conf change before the first is applied becomes an empty entry', 
   assert.deepEqual(types, ['EntryConfChangeV2', 'EntryNormal']);
 });
 
-test('with disableConfChangeValidation the host is trusted', () => {
+test('with disableConfChangeValidation, a second pending conf change is appended unchanged', () => {
   const { node } = lead({ disableConfChangeValidation: true });
   node.proposeConfChange(change('Auto', 'l2'));
   node.proposeConfChange(change('Auto', 'l3'));
@@ -110,7 +110,7 @@ test('an explicit joint change stays until an empty one is applied', () => {
   assert.deepEqual(left, { voters: [2, 3], votersOutgoing: [], learners: [1], learnersNext: [], autoLeave: false });
 });
 
-test('applying an impossible change is a broken invariant', () => {
+test('applying a conf change that removes the last voter throws', () => {
   const { node } = lead();
   assert.throws(() => node.applyConfChange(change('Auto', 'r1')), /no-voters-after/);
 });

@@ -76,7 +76,7 @@ test('with pre-vote a node that returns from a partition does not raise the term
   assert.deepEqual(net.appliedBy(3), ['x']);
 });
 
-test('a removed leader with stepDownOnRemoval follows at once and cannot campaign', () => {
+test('a removed leader with stepDownOnRemoval becomes a follower at once and cannot campaign', () => {
   const net = new Net(3, { stepDownOnRemoval: true });
   net.elect(1);
   net.node(1).applyConfChange({ kind: 'ConfChange', type: 'RemoveNode', nodeId: 1, context: bytes('') });
@@ -85,7 +85,7 @@ test('a removed leader with stepDownOnRemoval follows at once and cannot campaig
   assert.equal(net.node(1).status().softState.raftState, 'StateFollower');
 });
 
-test('messages that only local threads may send, and answers of strangers, are refused', () => {
+test('step rejects local-only messages from a peer, and responses from unknown peers', () => {
   const { node } = makePeer(1, [1, 2]);
   assert.equal(node.step(newMessage('MsgStorageAppendResp', 1, { from: 2, term: 1 })), 'localMessage');
   assert.equal(node.step(newMessage('MsgAppResp', 1, { from: 9, term: 1 })), 'unknownPeer');

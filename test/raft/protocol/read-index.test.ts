@@ -19,7 +19,7 @@ test('a safe read waits for a quorum of heartbeats', () => {
   assert.deepEqual(readsOf(net, 1), [`r1@${START_INDEX + 1}`, `r2@${START_INDEX + 1}`]);
 });
 
-test('a lost confirmation is asked for again by the next regular heartbeat', () => {
+test('a lost read index confirmation is retried with the next regular heartbeat', () => {
   const net = new Net(3);
   net.elect(1);
   net.drops = (message) => message.type === 'MsgHeartbeat';
@@ -31,7 +31,7 @@ test('a lost confirmation is asked for again by the next regular heartbeat', () 
   assert.deepEqual(readsOf(net, 1), [`r@${START_INDEX + 1}`]);
 });
 
-test('a read may wait for the next regular heartbeat, and costs no message then', () => {
+test('readIndexWithHeartbeat is confirmed by the next regular heartbeat and sends no extra message', () => {
   const net = new Net(3);
   let heartbeats = 0;
   net.drops = ({ type }) => {
@@ -51,7 +51,7 @@ test('a read may wait for the next regular heartbeat, and costs no message then'
   assert.deepEqual(readsOf(net, 1), [`r@${START_INDEX + 1}`]);
 });
 
-test('a read at a follower is answered there with the index of the leader', () => {
+test('a read index request on a follower returns the commit index of the leader', () => {
   const net = new Net(3);
   net.elect(1);
   net.node(1).propose(bytes('a'));
@@ -76,7 +76,7 @@ test('a new leader answers no read before it has committed in its term', () => {
   assert.deepEqual(readsOf(net, 1), [`early@${START_INDEX + 1}`]);
 });
 
-test('a single voter, too, waits for the first commit of its term: its commit index may have been lost', () => {
+test('a single voter confirms no read before the first commit of its term', () => {
   const peer = makePeer(1, [1]);
   peer.node.campaign();
   peer.node.ready();

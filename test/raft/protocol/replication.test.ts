@@ -45,7 +45,7 @@ test('an entry of an earlier term commits only together with one of the current 
   assert.deepEqual(net.appliedBy(2), ['old']);
 });
 
-test('a follower on probation gets one append per heartbeat', () => {
+test('a follower in the probe state gets one append per heartbeat', () => {
   const net = new Net(2);
   net.drops = (message) => message.type === 'MsgAppResp' && message.from === 2;
   net.elect(1);
@@ -57,7 +57,7 @@ test('a follower on probation gets one append per heartbeat', () => {
   assert.equal(appendsTo(net.sent, 2).length, 2);
 });
 
-test('the stream to a follower stops at maxInflightMsgs and goes on as answers come', () => {
+test('replication to a follower pauses at maxInflightMsgs and resumes as responses arrive', () => {
   const net = new Net(2, { maxInflightMsgs: 3 });
   net.elect(1);
   net.drops = (message) => message.type === 'MsgAppResp';
@@ -85,7 +85,7 @@ test('the stream to a follower stops at maxInflightBytes', () => {
   assert.equal(appendsTo(net.sent, 2).filter((message) => message.entries.length > 0).length, 3);
 });
 
-test('maxSizePerMsg cuts the entries of one message, but never to none', () => {
+test('maxSizePerMsg limits the entries of a message, but allows at least one', () => {
   const net = new Net(2, { maxSizePerMsg: 100, maxCommittedSizePerReady: 10_000 });
   net.drops = (message) => message.to === 2 && message.type === 'MsgApp';
   net.elect(1);
@@ -115,7 +115,7 @@ test('proposals above maxUncommittedEntriesSize are dropped, except the first an
   assert.equal(net.node(1).propose(bytes('y')), 'ok');
 });
 
-test('followers forward proposals unless they are told not to, and drop them without a leader', () => {
+test('followers forward proposals unless forwarding is disabled, and drop them without a leader', () => {
   const net = new Net(2);
   assert.equal(net.node(2).propose(bytes('a')), 'proposalDropped');
   net.elect(1);
@@ -174,7 +174,7 @@ test('a failed snapshot is tried again after the next heartbeat, not before', ()
   assert.equal(net.node(3).committed, net.node(1).committed);
 });
 
-test('a single voter hands a proposal out to write, then to apply', () => {
+test('a single voter returns a proposal in one Ready to persist, and in the next to apply', () => {
   const peer = makePeer(1, [1]);
   peer.node.campaign();
   while (peer.node.hasReady()) handleReady(peer);
@@ -217,7 +217,7 @@ test('a follower commits no further than its log is known to match', () => {
   assert.equal(node.committed, START_INDEX + 1);
 });
 
-test('a follower that lost what it had acknowledged is asked once per heartbeat, not without end', () => {
+test('a follower that has lost acknowledged entries is probed only once per heartbeat', () => {
   const net = new Net(3);
   net.elect(1);
   net.node(1).propose(bytes('a'));

@@ -15,7 +15,7 @@ function live(seed: number): World {
   return world;
 }
 
-test('every schedule is safe, and live once the faults end', () => {
+test('random fault schedules keep Raft safe, and it makes progress once the faults end', () => {
   let applied = 0;
   let reads = 0;
   fc.assert(

@@ -16,7 +16,7 @@ function replicaOn(node: StoreNode): Peer {
 }
 
 /** A store that led alone has more entries than the others wrote without it, and gets a snapshot from them. */
-test('a snapshot in place of entries that were never committed is not another entry', async () => {
+test('the applied-entry checker accepts a snapshot that replaces uncommitted entries', async () => {
   const cluster = await Cluster.start({ seed: 80959, stores: 3 });
   await cluster.put(FIRST_REGION, 'da', '1');
   const former = cluster.node((await cluster.untilLed(FIRST_REGION)).peer.storeId);
@@ -58,7 +58,7 @@ test('a snapshot in place of entries that were never committed is not another en
   assert.deepEqual(former.contents({ start: 'dl' as Key, end: 'dm' as Key }), []);
 });
 
-test('another entry at an index is told', async () => {
+test('the applied-entry checker fails if two replicas apply different terms at one index', async () => {
   const cluster = await Cluster.start({ seed: 80960, stores: 3 });
   await cluster.put(FIRST_REGION, 'da', '1');
   const [first, second] = cluster.nodes;

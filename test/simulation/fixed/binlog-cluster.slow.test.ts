@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { planBinlogCluster, runBinlogCluster } from '../binlog/cluster-run.ts';
 
-test('a replica of the binlog has the rows of a whole cluster, and two nodes write the same files', async () => {
+test('replaying the binlog reproduces the rows of a cluster, and two nodes write identical files', async () => {
   const marks = new Set<string>();
   for (let seed = 1; seed <= 4; seed++) {
     const { failure, tail, marks: reached } = await runBinlogCluster(planBinlogCluster(seed, 4));
@@ -13,16 +13,16 @@ test('a replica of the binlog has the rows of a whole cluster, and two nodes wri
     assert.ok(marks.has(mark), `there was no ${mark}`);
 });
 
-test('two runs of one seed over a cluster with its binlog are the same', async () => {
+test('the cluster binlog simulation is deterministic for a seed', async () => {
   assert.deepEqual(await runBinlogCluster(planBinlogCluster(7, 3)), await runBinlogCluster(planBinlogCluster(7, 3)));
 });
 
-test('a node that the cluster had forgotten gets its log when the other one is whole again', async () => {
+test('a binlog node that the cluster had dropped recovers its binlog once the other node has recovered', async () => {
   const { failure, tail } = await runBinlogCluster(planBinlogCluster(82, 4));
   assert.equal(failure, undefined, tail.join('\n'));
 });
 
-test('a replica of the binlog has the rows of a cluster in the TiKV-only mode', async () => {
+test('replaying the binlog reproduces the rows of a cluster in the TiKV-only mode', async () => {
   for (let seed = 1; seed <= 2; seed++) {
     const { failure, tail } = await runBinlogCluster(planBinlogCluster(seed, 4), { isTikvOnly: true });
     assert.equal(failure, undefined, `seed ${seed}\n${tail.join('\n')}`);

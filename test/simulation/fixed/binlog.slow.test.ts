@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { planBinlog, runBinlog } from '../binlog/run.ts';
 
-test('a replica of the binlog has the rows of the tables', async () => {
+test('replaying the binlog reproduces the rows of the tables', async () => {
   for (let seed = 1; seed <= 3; seed++) {
     const { failure, tail, acknowledged } = await runBinlog(planBinlog(seed, 6));
     assert.equal(failure, undefined, `seed ${seed}\n${tail.join('\n')}`);
@@ -10,6 +10,6 @@ test('a replica of the binlog has the rows of the tables', async () => {
   }
 });
 
-test('two runs of one seed are the same', async () => {
+test('the binlog simulation is deterministic for a seed', async () => {
   assert.deepEqual(await runBinlog(planBinlog(7, 3)), await runBinlog(planBinlog(7, 3)));
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { planDrivers, runDrivers } from '../drivers/run.ts';
 
-test('a fixed set of seeds passes over three placement drivers', async () => {
+test('the simulation of three PD members passes for fixed seeds', async () => {
   for (let seed = 1; seed <= 4; seed++) {
     const { failure, tail, acknowledged } = await runDrivers(planDrivers(seed, 10));
     assert.equal(failure, undefined, `seed ${seed}\n${tail.join('\n')}`);
@@ -10,7 +10,7 @@ test('a fixed set of seeds passes over three placement drivers', async () => {
   }
 });
 
-test('two runs of one seed over three placement drivers are the same', async () => {
+test('the simulation of three PD members is deterministic for a seed', async () => {
   const first = await runDrivers(planDrivers(9, 6));
   const second = await runDrivers(planDrivers(9, 6));
   assert.deepEqual(second, first);

@@ -4,7 +4,7 @@ import { clusterOf } from '../cluster/cluster-of.ts';
 import { planCluster } from '../cluster/faults.ts';
 import { runTransactions } from '../cluster/transactions-run.ts';
 
-test('a fixed seed passes on nodes with local calls, and two runs of it are the same', async () => {
+test('the simulation of nodes with in-process calls passes and is deterministic for a fixed seed', async () => {
   const run = () => runTransactions(planCluster(4, 4), { hasNodes: true });
   const first = await run();
   assert.equal(first.failure, undefined, first.tail.join('\n'));

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { planOneStore, runOneStore } from '../one-store/run.ts';
 
-test('a fixed set of seeds passes over one store', async () => {
+test('the single-store simulation passes for fixed seeds', async () => {
   for (let seed = 1; seed <= 2; seed++) {
     const { failure, tail, acknowledged } = await runOneStore(planOneStore(seed, 2));
     assert.equal(failure, undefined, `seed ${seed}\n${tail.join('\n')}`);
@@ -10,7 +10,7 @@ test('a fixed set of seeds passes over one store', async () => {
   }
 });
 
-test('two runs of one seed are the same, those of two seeds are not', async () => {
+test('the single-store simulation is deterministic for a seed, and differs between seeds', async () => {
   const first = await runOneStore(planOneStore(7, 1));
   const second = await runOneStore(planOneStore(7, 1));
   const other = await runOneStore(planOneStore(8, 1));

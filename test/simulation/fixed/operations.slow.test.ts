@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { planOperations, runOperations } from '../operations/run.ts';
 
-test('a fixed set of seeds passes over a cluster that is looked after', async () => {
+test('the simulation with DDL, store replacement and rule changes passes for fixed seeds', async () => {
   const marks = new Set<string>();
   for (let seed = 1; seed <= 5; seed++) {
     const { failure, tail, marks: reached } = await runOperations(planOperations(seed, 5));
@@ -19,6 +19,6 @@ test('a fixed set of seeds passes over a cluster that is looked after', async ()
     assert.ok(marks.has(mark), `there was no ${mark}`);
 });
 
-test('two runs of one seed over a cluster that is looked after are the same', async () => {
+test('the simulation with administrative operations is deterministic for a seed', async () => {
   assert.deepEqual(await runOperations(planOperations(7, 4)), await runOperations(planOperations(7, 4)));
 });

@@ -9,7 +9,7 @@ const pool = new Pool(1);
 after(() => pool.close());
 
 for (const { name, regression } of readRegressions()) {
-  test(`passes now: ${name}`, async () => {
+  test(`a simulation that once failed passes: ${name}`, async () => {
     const { failure, tail } = await pool.run(regression.scenario, regression);
     assert.equal(failure, undefined, tail.join('\n'));
   });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { planReplicated, runReplicated } from '../replicated/run.ts';
 
-test('a fixed set of seeds passes over three replicas', async () => {
+test('the three-replica simulation passes for fixed seeds', async () => {
   for (let seed = 1; seed <= 3; seed++) {
     const { failure, tail, acknowledged } = await runReplicated(planReplicated(seed, 6));
     assert.equal(failure, undefined, `seed ${seed}\n${tail.join('\n')}`);
@@ -10,7 +10,7 @@ test('a fixed set of seeds passes over three replicas', async () => {
   }
 });
 
-test('two runs of one seed over three replicas are the same', async () => {
+test('the three-replica simulation is deterministic for a seed', async () => {
   const first = await runReplicated(planReplicated(7, 5));
   const second = await runReplicated(planReplicated(7, 5));
   assert.deepEqual(second, first);

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runPhases } from '../scheduling/phases.ts';
 
-test('stores that join, leave, fail, or have all the work', async () => {
+test('PD rebalances within five minutes after stores join, leave, fail or become hot', async () => {
   const schedule = { storeLimitPerMinute: 600, maxStoreDownMs: 60_000 };
   const reports = await runPhases({ seed: 5, stores: 12, regions: 600, heartbeatSeconds: 60, schedule });
   assert.equal(reports.length, 5);

@@ -35,7 +35,7 @@ test('a failing plan shrinks to the two faults that matter', async () => {
   assert.ok(smallest.plan.seconds <= 10, `${smallest.plan.seconds} seconds`);
 });
 
-test('a symptom is what a failure says without its numbers', () => {
+test('failures that differ only in numbers and stack trace have the same symptom', () => {
   assert.equal(symptomOf('T12 read list/3 = [1 2]\n stack'), symptomOf('T7 read list/14 = [3 44]'));
   assert.notEqual(symptomOf('no progress'), symptomOf('T7 read'));
 });

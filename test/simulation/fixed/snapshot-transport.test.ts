@@ -56,13 +56,13 @@ async function untilChunkArrived({ world, heard }: { world: SimulatedWorld; hear
   assert.ok(await world.run(1000, () => heard.length === 1));
 }
 
-test('a snapshot arrives with its end', async () => {
+test('a simulated snapshot transfer delivers its data and then the end of the stream', async () => {
   const { world, heard, sent } = transfer();
   assert.equal(await world.settle(sent), 'delivered');
   assert.deepEqual(heard, ['3 bytes', 'end']);
 });
 
-test('a receiver that crashed does not hear the end of a snapshot in its next life', async () => {
+test('a receiver that restarts during a snapshot transfer does not get the end of the stream', async () => {
   const running = transfer();
   const { world, to, heard } = running;
   await untilChunkArrived(running);
@@ -73,7 +73,7 @@ test('a receiver that crashed does not hear the end of a snapshot in its next li
   assert.deepEqual(heard, ['3 bytes']);
 });
 
-test('a frozen receiver hears the end of a snapshot when it goes on', async () => {
+test('a frozen receiver gets the end of the snapshot stream when it resumes', async () => {
   const running = transfer();
   const { world, to, heard } = running;
   await untilChunkArrived(running);

@@ -20,11 +20,11 @@ for (const [name, tamper] of Object.entries({
   'a change that is told twice': tellsTwice,
   'two transactions that change places': swapsCommits,
 })) {
-  test(`found on one store: ${name}`, async () => {
+  test(`the single-store simulation detects an injected bug: ${name}`, async () => {
     await failureOf((seed) => runBinlog(planBinlog(seed, 3), { followed: (feed) => tampered(feed, tamper) }));
   });
 
-  test(`found on a cluster, where both nodes write it: ${name}`, async () => {
+  test(`the cluster simulation detects a bug injected into both binlog nodes: ${name}`, async () => {
     const failure = await failureOf((seed) =>
       runBinlogCluster(planBinlogCluster(seed, 3), { followed: (feed) => tampered(feed, tamper) }),
     );
@@ -32,7 +32,7 @@ for (const [name, tamper] of Object.entries({
   });
 }
 
-test('found: a node that writes other bytes', async () => {
+test('the simulation detects a binlog node that writes different bytes', async () => {
   const failure = await failureOf((seed) =>
     runBinlogCluster(planBinlogCluster(seed, 3), {
       followed: (feed, node) => (node === 'binlog-b' ? tampered(feed, datesWrongly) : feed),

@@ -5,7 +5,7 @@ import { PLANTED_BUGS } from './bugs.ts';
 const MAX_SEEDS = 200;
 
 for (const { name, firstSeed, run } of PLANTED_BUGS) {
-  test(`found: ${name}`, async () => {
+  test(`the simulation detects an injected bug: ${name}`, async () => {
     for (let seed = firstSeed; seed < firstSeed + MAX_SEEDS; seed++) {
       const { failure } = await run(seed);
       if (failure !== undefined) return;

@@ -35,7 +35,7 @@ function withoutReaderBarriers(pd: PdClient): PdClient {
   return pd;
 }
 
-test('readers, backups and a binlog node keep their history', async () => {
+test('without injected bugs, GC keeps the versions that readers, backups and a binlog node need', async () => {
   const marks = new Set<string>();
   for (let seed = 3; seed < 3 + NEEDS.length; seed++) {
     const { failure, tail, marks: reached } = await runHistory(planHistory(seed, SECONDS));
@@ -45,19 +45,19 @@ test('readers, backups and a binlog node keep their history', async () => {
   for (const mark of ['transfer', 'copying ALTER', 'long reader', 'late backup']) assert.ok(marks.has(mark), mark);
 });
 
-test('found: a backup loses a table whose old range was destroyed by its age', async () => {
+test('the simulation detects a backup that loses a table whose old range was destroyed by age alone', async () => {
   assert.match(await failureOf('backup', { storage: destroysByAge }), /a backup lacks/);
 });
 
-test('found: the binlog loses rows whose range was destroyed by its age', async () => {
+test('the simulation detects a binlog that loses rows whose range was destroyed by age alone', async () => {
   assert.match(await failureOf('binlog', { storage: destroysByAge }), /only in the table|the log changes|has no row/);
 });
 
-test('found: the collector of one gateway ignores the readers of another', async () => {
+test('the simulation detects GC on one gateway that ignores the readers of another', async () => {
   assert.match(await failureOf('reader', { pd: withoutReaderBarriers }), /lost its snapshot/);
 });
 
-test('found: a copying ALTER overtakes rows that are held FOR UPDATE', async (t) => {
+test('the simulation detects a copying ALTER that does not wait for rows locked FOR UPDATE', async (t) => {
   t.mock.method(SelectPlan.prototype, 'guardedBy', function (this: SelectPlan) {
     return this;
   });

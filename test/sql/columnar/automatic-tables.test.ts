@@ -18,8 +18,8 @@ function read(automatic: AutomaticTables, ids: readonly number[], times: number,
   for (let i = 0; i < times; i++) automatic.note({ tables: ids, rows }, fromMs + i * 1000);
 }
 
-describe('tables that get a columnar copy by themselves', () => {
-  it('are those that queries read whole several times', () => {
+describe('the choice of tables for automatic columnar replicas', () => {
+  it('a table qualifies after several full scans in a short time', () => {
     const automatic = tables();
     read(automatic, [SALES], 4);
     assert.equal(automatic.begin(SALES, { rows, columns: 8 }, 4000), false);
@@ -28,26 +28,26 @@ describe('tables that get a columnar copy by themselves', () => {
     assert.match(automatic.reasonOf(SALES) ?? '', /read 59\d+ rows lately, the table has about 1000000/);
   });
 
-  it('are not those that were read as often over a long time', () => {
+  it('a table does not qualify if its full scans are far apart', () => {
     const automatic = tables();
     for (let i = 0; i < 50; i++) automatic.note({ tables: [SALES], rows }, i * 20 * MINUTE_MS);
     assert.equal(automatic.begin(SALES, { rows, columns: 8 }, 49 * 20 * MINUTE_MS), false);
   });
 
-  it('include small ones that are joined with large ones', () => {
+  it('a small table qualifies if it is joined with a large one', () => {
     const automatic = tables();
     read(automatic, [SALES, ITEMS], 6);
     assert.equal(automatic.begin(ITEMS, { rows: 25, columns: 3 }, 6000), true);
   });
 
-  it('are refused at once where their copy cannot fit', () => {
+  it('a table is rejected if its estimated replica size exceeds the budget', () => {
     const automatic = tables();
     read(automatic, [LOGS], 600);
     assert.equal(automatic.begin(LOGS, { rows: 20 * rows, columns: 8 }, 600_000), false);
     assert.equal(automatic.reasonOf(LOGS), 'would take more than 50 MB of disk');
   });
 
-  it('lose the copy that is read least where all take more than the budget', () => {
+  it('the least-read replica is dropped when the replicas together exceed the budget', () => {
     const automatic = tables();
     read(automatic, [SALES], 9);
     read(automatic, [ITEMS], 7);
@@ -70,7 +70,7 @@ describe('tables that get a columnar copy by themselves', () => {
     assert.deepEqual([...automatic.copied()], [], 'the disk has a budget, too');
   });
 
-  it('lose a copy that nobody has read for a day', () => {
+  it('a replica that has not been read for a day is dropped', () => {
     const automatic = tables();
     read(automatic, [SALES], 6);
     automatic.begin(SALES, { rows, columns: 8 }, 6000);

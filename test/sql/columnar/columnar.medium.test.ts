@@ -6,7 +6,7 @@ import type { Connection } from 'mysql2/promise';
 import { rowsOf } from '../session/sql-server.ts';
 import { answerOf, type ColumnarServer, startColumnarServer, untilAvailable } from './columnar-server.ts';
 
-describe('columnar copies of tables', () => {
+describe('the columnar engine', () => {
   let server: ColumnarServer;
   let client: Connection;
 
@@ -83,14 +83,14 @@ describe('columnar copies of tables', () => {
   ];
 
   for (const sql of queries) {
-    it(`answers as the rows do: ${sql}`, async () => {
+    it(`returns the same result as the row store: ${sql}`, async () => {
       const { queries: answered = 0 } = server.sql.columnar?.queries ?? {};
       assert.ok((await answerOf(client, sql)).length > 0);
       assert.equal(server.sql.columnar?.queries.queries, answered + 1);
     });
   }
 
-  it('tells groups of three small keys apart', async () => {
+  it('keeps groups distinct when grouping by three small integer columns', async () => {
     await client.query('create table dice (a int, b int, c int)');
     const rows = Array.from({ length: 300 }, (_, i) => `(${i % 3},${Math.floor(i / 3) % 10},${Math.floor(i / 30)})`);
     await client.query(`insert into dice values ${rows.join(',')}`);
@@ -100,14 +100,14 @@ describe('columnar copies of tables', () => {
     assert.ok(groups.length === 300 && groups.every(({ n }) => n === 1));
   });
 
-  it('warns of the rows that it reads only', async () => {
+  it('raises warnings only for rows that pass the filter', async () => {
     await client.query("set tidb_isolation_read_engines = 'tiflash'");
     await client.query('select cast(name as signed) as n from item where id in (2, 4)');
     assert.equal((await rowsOf(client, 'show warnings')).length, 2);
     await client.query('set tidb_isolation_read_engines = default');
   });
 
-  it('answers in other time zones and over the binary protocol', async () => {
+  it('returns correct results in another time zone and over the binary protocol', async () => {
     await client.query("set time_zone = '+05:30'");
     await answerOf(client, "select id, stamp from item where stamp > '2020-12-28 00:00:00'");
     await client.query('set time_zone = default');
@@ -117,7 +117,7 @@ describe('columnar copies of tables', () => {
     await client.query('set tidb_isolation_read_engines = default');
   });
 
-  it('is chosen by hints, and by itself for many rows', async () => {
+  it('is chosen by a hint, or automatically for queries over many rows', async () => {
     const engineOf = async (sql: string): Promise<boolean> => {
       const lines = await rowsOf(client, `explain format=brief ${sql}`);
       return lines.some(({ task }) => task === 'mpp[tiflash]');
@@ -141,7 +141,7 @@ describe('columnar copies of tables', () => {
     return String(row?.['EXPLAIN']).replace(/\(cost=[^)]*\) |time=\S+ /g, '');
   };
 
-  it('compares texts in one loop, and scans only rows that may have a partner', async () => {
+  it('filters strings in one pass, and scans only rows that can match the join', async () => {
     const sql = "select count(*) as n from item i join sale s on s.item = i.id where i.name = 'TEA 4'";
     const [{ n } = {}] = await answerOf(client, sql);
     const text = await analyzed(sql);
@@ -149,7 +149,7 @@ describe('columnar copies of tables', () => {
     assert.match(text, new RegExp(`scan on (s|sale) .*actual rows=${n} `));
   });
 
-  it('tells what its steps did, and what it left out', async () => {
+  it('reports operator statistics and skipped blocks in EXPLAIN ANALYZE', async () => {
     await client.query('create table event (id int primary key, at int, day date)');
     const rows = Array.from({ length: 20_000 }, (_, i) => `(${i},${i >> 2},'${2000 + (i >> 10)}-01-01')`);
     await client.query(`insert into event values ${rows.join(',')}`);
@@ -176,7 +176,7 @@ describe('columnar copies of tables', () => {
     assert.match(await analyzed(joined), /on event .* skipped=1\/3 packs/, 'the keys of a join skip packs too');
   });
 
-  it('refuses what only rows could answer where only columns may', async () => {
+  it('fails with error 1815 if a query needs the row store but only tiflash is allowed', async () => {
     await client.query("set tidb_isolation_read_engines = 'tiflash'");
     const refused = { errno: 1815 };
     await assert.rejects(client.query('select * from plain'), refused);
@@ -205,7 +205,7 @@ describe('columnar copies of tables', () => {
     await client.query("set tidb_snapshot = '', tidb_isolation_read_engines = default");
   });
 
-  it('begins a copy while the process that nobody needs any more still ends', async () => {
+  it('builds a new replica while the unused columnar process is still shutting down', async () => {
     await client.query('drop database d');
     await client.query('create database d');
     await client.query('create table d.next (id int primary key)');

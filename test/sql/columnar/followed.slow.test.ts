@@ -11,7 +11,7 @@ import { answerOf, type ColumnarServer, startColumnarServer, untilAvailable } fr
 
 const ACCOUNTS = 400;
 
-describe('columnar copies that follow', () => {
+describe('columnar replicas of changing tables', () => {
   let server: ColumnarServer;
   let client: Connection;
 
@@ -35,7 +35,7 @@ describe('columnar copies that follow', () => {
     await untilAvailable(client);
   });
 
-  it('show one moment of all tables while others write', async () => {
+  it('give a consistent snapshot across tables during concurrent writes', async () => {
     let isOver = false;
     const write = async (seed: number): Promise<number> => {
       const random = new SeededRandom(seed);
@@ -84,7 +84,7 @@ describe('columnar copies that follow', () => {
     assert.deepEqual(server.failures, []);
   });
 
-  it('follow changes of their tables', async () => {
+  it('stay correct across DDL on their tables', async () => {
     await client.query('alter table account add column note varchar(20) default "none", add column rank_ int');
     await client.query('insert into account values (1000, "new", 5, "some", 3)');
     await answerOf(client, 'select note, count(*) as n, sum(rank_) as r from account group by note');
@@ -107,7 +107,7 @@ describe('columnar copies that follow', () => {
     await client.query('set tidb_isolation_read_engines = default');
   });
 
-  it('are made anew when their process dies, and the rows answer until then', async () => {
+  it('are rebuilt when their process dies, while the row store serves the queries', async () => {
     await client.query('insert into log select a.id, b.id from account a, account b where b.id < 10');
     const large =
       'select /*+ read_from_storage(tiflash[a], tiflash[b]) */ count(*) as n, sum(a.b) as s from log a join log b on a.a = b.b where a.a < 5';
@@ -120,7 +120,7 @@ describe('columnar copies that follow', () => {
     assert.deepEqual(await answerOf(client, large), expected);
   });
 
-  it('give up what has no room, and leave it to the rows', async () => {
+  it('fail above their memory quota, and queries fall back to the row store', async () => {
     const small = await startColumnarServer(undefined, { copiesMegabytes: 2, directory: undefined, isInMemory: true });
     try {
       const other = await small.connect();
@@ -142,7 +142,7 @@ describe('columnar copies that follow', () => {
     }
   });
 
-  it('go on with their files after a restart, and without them where one is damaged', async () => {
+  it('resume from their files after a restart, and are rebuilt if the files are damaged', async () => {
     await client.query(
       `create table other (a varchar(20) primary key, b bigint, c json, d datetime(6), e text, f decimal(30,10))`,
     );

@@ -25,7 +25,7 @@ function rowsAt(table: JoinTable, { heads, next, first, shift, isExact }: JoinIn
   return rows;
 }
 
-test('rows are found by their key, however keys are spread', () => {
+test('the join hash table finds all rows of a key with few probes, for any key distribution', () => {
   const random = new SeededRandom(5);
   const spreads: Readonly<Record<string, readonly [expected: string, key: (i: number) => number]>> = {
     dense: ['exact', (i) => i - 500],

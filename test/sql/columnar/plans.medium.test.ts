@@ -52,7 +52,7 @@ function scansOf(plan: string): string {
   return [...plan.matchAll(/Columnar scan on (\w+)/g)].map(([, table]) => table).join(' ');
 }
 
-test('a filter of a calendar is taken to select days that the other table has', async () => {
+test('the join estimate assumes that a filter on a date dimension selects days present in the fact table', async () => {
   const plan = await planOf('select sum(amount) from sale, calendar c where day = c.id and yr = 10');
   const rows = Number(/hash join.*rows=(\d+)/.exec(plan)?.[1]);
   assert.ok(rows > 1500 && rows <= 6000, plan);

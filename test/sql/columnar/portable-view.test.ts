@@ -30,7 +30,7 @@ async function withThread(directory: string | undefined) {
 }
 
 for (const directory of [DIRECTORY, undefined]) {
-  test(`a thread sees the rows, and receives each item once: ${directory ? 'files' : 'memory'}`, async () => {
+  test(`a worker thread sees the rows of a replica, and receives each piece of data once: ${directory ? 'files' : 'memory'}`, async () => {
     const { fed, receiver, post } = await withThread(directory);
     const random = new SeededRandom(2);
     for (let round = 0; round < 40; round++) {

@@ -38,25 +38,25 @@ async function orderedOutcome(sql: SqlHarness, text: string): Promise<unknown> {
   return { columns, rows: rows.map((row) => JSON.stringify(row.map(comparable))) };
 }
 
-test(`random queries over columns, seed ${SEED}`, async (context) => {
+test(`random columnar queries match the row store, seed ${SEED}`, async (context) => {
   const server = await startColumnarServer();
   context.after(() => server.close());
   await compareAnswers(server, QUERIES);
 });
 
-test(`random queries on three threads, seed ${SEED}`, async (context) => {
+test(`random columnar queries on three threads match the row store, seed ${SEED}`, async (context) => {
   const server = await startColumnarServer(undefined, columnarProgram('threads'));
   context.after(() => server.close());
   await compareAnswers(server, QUERIES);
 });
 
-test(`random queries over two columnar nodes, seed ${SEED}`, async (context) => {
+test(`random queries on two columnar nodes match the row store, seed ${SEED}`, async (context) => {
   const server = await startSeveralNodes(2);
   context.after(() => server.close());
   await compareAnswers(server, QUERIES);
 });
 
-test(`random queries over wide numbers and collations, seed ${SEED}`, async (context) => {
+test(`random columnar queries over wide numbers and collations match the row store, seed ${SEED}`, async (context) => {
   const server = await startColumnarServer(undefined, { ...columnarProgram('small-batches'), copiesMegabytes: 8 });
   context.after(() => server.close());
   const sql = SqlHarness.over(server.sql, 1001);

@@ -153,7 +153,7 @@ test('on a full disk a replica continues in memory, catches up later, and fails 
   assert.match(String(await fed.commit(rows)), /take more than .* and cannot be written .*no space left/);
 });
 
-test('a file outlives the queries that may read it', async () => {
+test('a replica file is not deleted while a query may still read it', async () => {
   const fed = await loaded(new MemoryDisk());
   const release = fed.replicas.holds.hold();
   const [view, rows, before] = [fed.view(), sortedRows(fed.model), await fed.paths()];

@@ -29,7 +29,7 @@ async function overFiles() {
   return { fed, answers, order };
 }
 
-test('a change of the schema is answered after the files are read', async () => {
+test('a schema change is acknowledged only after the replica has resumed from its files', async () => {
   const { fed, answers, order } = await overFiles();
   await Promise.all([order(1, 'resume'), order(1, 'define')]);
   assert.deepEqual(answers, [
@@ -39,14 +39,14 @@ test('a change of the schema is answered after the files are read', async () => 
   assert.equal(rowsOf(fed.replicas.view(table.id, ts(1)), table).length, 2);
 });
 
-test('a copy that ends while its files are read does not take the place of the next', async () => {
+test('a replica that is dropped while it resumes does not replace its successor', async () => {
   const { fed, order } = await overFiles();
   await Promise.all([order(1, 'resume'), order(1, 'end'), order(2, 'begin', { table, baseTs: ts(5) })]);
   assert.deepEqual(fed.replicas.view(table.id, ts(5))?.blocks, []);
   assert.deepEqual(await fed.paths(), []);
 });
 
-test('a snapshot that has a row twice is refused, so no file can have it', async () => {
+test('the initial load of a replica fails if it contains a key twice', async () => {
   const pairs = (handles: readonly number[]): Buffer =>
     encodePairs(handles.map((id) => ({ key: keyOfRow(table, id), value: encodedRow(table, [id]) })));
   for (const pages of [[[1, 2, 1]], [[1, 2], [2]]]) {

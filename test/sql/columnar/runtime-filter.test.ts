@@ -39,7 +39,7 @@ function passes(predicate: ColumnPredicate, number: number | null, text: string 
   return isAbove && (number < high.number || (high.isIncluded && number === high.number));
 }
 
-test('no row that passes is left out, and most of the others are', () => {
+test('a runtime filter keeps every matching row and drops most others', () => {
   const random = new SeededRandom(7);
   const pick = <T>(list: readonly T[]): T => list[random.below(list.length)]!;
   let [failing, kept] = [0, 0];
@@ -84,7 +84,7 @@ test('no row that passes is left out, and most of the others are', () => {
   assert.ok(kept < failing / 3, `${kept} of ${failing} rows that do not pass were kept`);
 });
 
-test('no 64-bit integer that passes is left out', () => {
+test('a runtime filter keeps every matching 64-bit integer', () => {
   const random = new SeededRandom(11);
   for (const unsigned of [false, true]) {
     const column = { id: 1, type: { ...fieldTypes.bigint(), unsigned } } as ColumnInfo;

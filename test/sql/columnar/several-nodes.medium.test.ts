@@ -7,7 +7,7 @@ import { answerOf } from './columnar-server.ts';
 import { startSeveralNodes } from './memory-nodes.ts';
 import { fillShared, QUERIES } from './shared-tables.ts';
 
-test('two columnar nodes answer as the rows do', async (context) => {
+test('queries on two columnar nodes return the same results as the row store', async (context) => {
   const server = await startSeveralNodes(2);
   context.after(() => server.close());
   const client = await server.connect();

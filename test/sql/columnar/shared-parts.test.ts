@@ -31,7 +31,7 @@ function sharing(context: TestContext) {
   return { runs, request };
 }
 
-test('requests during and after a run get its result, even if the first requester does not read', async (context) => {
+test('requests during and after a shared computation get its result, even if the first requester does not read', async (context) => {
   const { runs, request } = sharing(context);
   const requests = [request(true), request()];
   assert.equal(runs[0]!.send(new Uint8Array(3)), undefined);

@@ -10,7 +10,7 @@ import { type ColumnarServer, startColumnarServer } from './columnar-server.ts';
 const ROWS = 12_000;
 const SCRIPT = join(import.meta.dirname, '..', 'support', 'loops-with-little-memory.js');
 
-describe('columnar queries that leave the usual path', () => {
+describe('spilling, pruning and fallbacks in the columnar engine', () => {
   let server: ColumnarServer;
   let sql: SqlHarness;
 
@@ -62,7 +62,7 @@ describe('columnar queries that leave the usual path', () => {
     ],
   ];
   for (const [operator, text] of spilling) {
-    it(`spills in the loops: ${operator}`, async () => {
+    it(`spills to disk without leaving the columnar engine: ${operator}`, async () => {
       assert.match(await explained(text), new RegExp(`${operator}.* engine=columnar spilled=\\d+ parts`));
     });
   }
@@ -97,7 +97,7 @@ describe('columnar queries that leave the usual path', () => {
     await explained('select y.u, y.w from t x join (select * from t where id % 40 = 7) y on x.k = y.id');
   });
 
-  it('leaves a window above the quota to the ordinary operator, and says so', async () => {
+  it('falls back to the row operator for a window above the memory quota, and reports that', async () => {
     const plan = await explained('select id, sum(n) over (partition by k order by id) from t order by id');
     assert.match(plan, /Window.* engine=rows fallback="the memory quota was reached"/);
     assert.match(plan, /Columnar scan.* rows=12000 loops=1 engine=columnar/);

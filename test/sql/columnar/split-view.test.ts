@@ -45,9 +45,10 @@ function checkShares(split: (view: TableView, share: Share) => TableView): void 
   }
 }
 
-test('by a hash', () => checkShares((view, share) => hashedView(view, column.id, column.type, share)));
+test('splitting a replica by hash assigns each row to exactly one thread', () =>
+  checkShares((view, share) => hashedView(view, column.id, column.type, share)));
 
-test('by the stripes of a clustered column, which decide most of its blocks without reading them', () => {
+test('splitting a replica by ranges of a clustered column assigns most blocks without reading their rows', () => {
   assert.equal(stripesOf(scattered, column.id, THREADS), undefined);
   const stripes = stripesOf(clustered, column.id, THREADS)!;
   checkShares((view, share) => stripedView(view, column.id, stripes, share));

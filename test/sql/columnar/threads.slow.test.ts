@@ -74,7 +74,7 @@ const QUERIES = [
   'select count(*) from sale left join (select id from shop where name > 0 or id > 100) as some on some.id = sale.shop',
 ];
 
-test('three threads give the answers and warning counts of the row store', async () => {
+test('three threads return the same results and warning counts as the row store', async () => {
   for (const text of QUERIES) {
     assert.deepEqual(await answer('tiflash', text), await answer('tikv', text), text);
     assert.match(await analyzed(text), /threads=3/, text);

@@ -20,20 +20,20 @@ function sort(child: object): object {
   return { kind: 'sort', child, estimatedRows: 100 };
 }
 
-test('a kept plan weighs more when its table has grown', () => {
+test('the cost of a cached full-scan plan rises when its table grows', () => {
   const plan = prepared(sort(scan(true)));
   const before = weightOf(plan, [], () => 100);
   assert.ok(weightOf(plan, [], () => 300) > before);
 });
 
-test('a kept plan weighs more when its limit is larger', () => {
+test('the cost of a cached plan rises with its LIMIT parameter', () => {
   const rows = { kind: 'apply', left: scan(false), right: sort(scan(false)), isRepeated: true, estimatedRows: 100 };
   const plan = prepared({ kind: 'limit', child: rows, count: FIRST, offset: undefined, estimatedRows: 10 });
   const few = weightOf(plan, [1], () => 0);
   assert.ok(weightOf(plan, [100], () => 0) > few);
 });
 
-test('a plan that reads a range weighs what its planner expected', () => {
+test('the cost of a cached range-scan plan does not change with the table size', () => {
   const plan = prepared(sort(scan(false)));
   const weight = weightOf(plan, [1], () => 1000);
   assert.ok(weight > 0);

@@ -74,7 +74,7 @@ const anyStep = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: fc.constant('destroy' as const), start: anyKey, end: anyKey }) },
 );
 
-test('answers like a sorted map, whatever is cached, evicted and under way', async () => {
+test('reads match a sorted map under random writes, evictions and in-flight scans', async () => {
   const property = fc.asyncProperty(
     fc.array(anyStep, { maxLength: 60 }),
     fc.integer({ min: 0, max: 3 }),
@@ -144,7 +144,7 @@ function load(inner: KvEngine, prefix: string, count: number): Promise<void> {
   return inner.write(operations, { sync: false });
 }
 
-test('many writes all over a range enter where somebody reads, and nowhere else', async () => {
+test('a bulk write scattered over a range is cached only in the part that is being read', async () => {
   const engine = new CachedEngine(new CrashableEngine(), { cachedRange: everything, quotaBytes: 4 << 20 });
   await engine.scan(everything, 10, false);
   await load(engine, 'busy', 30_000);
@@ -158,7 +158,7 @@ test('many writes all over a range enter where somebody reads, and nowhere else'
   assert.equal(engine.cacheStatistics.misses, before.misses);
 });
 
-test('a range read once is answered without the engine, in both directions, written or not', async () => {
+test('a range that was read once is served from the cache in both directions, also after writes', async () => {
   const inner = new SlowScans();
   await load(inner, 'k', 100);
   const engine = new CachedEngine(inner, { cachedRange: everything, quotaBytes: 1 << 20 });
@@ -209,7 +209,7 @@ test('a large scan does not displace the hot set', async () => {
   assert.ok(engine.cacheStatistics.sizeBytes <= 200 * 700);
 });
 
-test('a load displaces nothing, and what comes behind its last key stays known', async () => {
+test('a bulk load evicts nothing, and keys after its last key stay cached as absent', async () => {
   const inner = new SlowScans();
   const engine = new CachedEngine(inner, { cachedRange: everything, quotaBytes: 100_000 });
   void engine.scan(everything, 1000, false);
@@ -224,7 +224,7 @@ test('a load displaces nothing, and what comes behind its last key stays known',
   assert.equal(inner.reads, 1);
 });
 
-test('keys are found between many others, in whatever order they came', async () => {
+test('gets and scans match the underlying engine after many inserts and deletes in any order', async () => {
   const random = new SeededRandom(5);
   const inner = new CrashableEngine();
   const engine = new CachedEngine(inner, { cachedRange: everything, quotaBytes: 64 << 20 });
@@ -244,7 +244,7 @@ test('keys are found between many others, in whatever order they came', async ()
   await engine.close();
 });
 
-test('a full cache takes few of the ranges that are scanned once, and takes a range that is scanned often', async () => {
+test('a full cache admits few ranges that are scanned once, but admits a range that is scanned often', async () => {
   const inner = new MemoryEngine();
   const key = (row: number): Key => keyOf(String(row).padStart(5, '0'));
   const rows = Array.from({ length: 20_000 }, (_, row) => put(key(row), 'x'.repeat(100)));
@@ -263,7 +263,7 @@ test('a full cache takes few of the ranges that are scanned once, and takes a ra
   assert.equal(Array.from({ length: 14 }, () => isHit(19_000)).at(-1), true);
 });
 
-test('a full cache takes few of the keys that are read once, and takes a key that is read often', async () => {
+test('a full cache admits few keys that are read once, but admits a key that is read often', async () => {
   const inner = new MemoryEngine();
   const keys = Array.from({ length: 10_000 }, (_, row) => keyOf(String(row).padStart(5, '0')));
   await inner.write(

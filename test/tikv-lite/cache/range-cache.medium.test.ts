@@ -102,7 +102,7 @@ function assertSame(pairs: readonly KvPair[], expected: readonly KvPair[]): void
 }
 
 for (const quotaBytes of [40_000, 400_000, 40_000_000]) {
-  test(`answers like the engine below it, and takes ${quotaBytes} bytes at most`, async (t) => {
+  test(`random reads match the underlying engine, and the cache stays within ${quotaBytes} bytes`, async (t) => {
     const seed = Number(process.env['CACHE_SEED'] ?? 1);
     t.diagnostic(`CACHE_SEED=${seed}`);
     const run = new Run(seed, quotaBytes);
@@ -116,7 +116,7 @@ for (const quotaBytes of [40_000, 400_000, 40_000_000]) {
   });
 }
 
-test('rows in key order take little more than their bytes', async () => {
+test('rows cached in key order use little more memory than their own size', async () => {
   const cached = new CachedEngine(new MemoryEngine(), { cachedRange: { start: '' as Key }, quotaBytes: 64 << 20 });
   await cached.write([{ kind: 'put', key: 'z' as Key, value: Buffer.alloc(1) }], { sync: false });
   const rows = Array.from({ length: 20_000 }, (_, i): WriteOperation => {

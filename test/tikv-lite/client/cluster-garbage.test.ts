@@ -10,7 +10,7 @@ import { Stores } from './stores.ts';
 
 const ALL_HISTORY = { start: keyOf(HISTORY_FAMILY), end: keyOf(String.fromCharCode(HISTORY_FAMILY.charCodeAt(0) + 1)) };
 
-test('a gateway settles the locks of a dead client, moves the safe points, and the stores clean their regions', async () => {
+test('GC resolves the locks of a dead client, advances the safe points, and removes old versions', async () => {
   const stores = await Stores.open({ seed: 41, stores: 3 });
   const { world } = stores;
   await stores.split('m');
@@ -60,7 +60,7 @@ function deafFrom(pd: PdClient): PdClient {
   return pd;
 }
 
-test('versions stay until no gateway reads them any more, not even one that hears nothing', async () => {
+test('the GC safe point advances only after all gateways refuse older reads, even one cut off from PD', async () => {
   const stores = await Stores.open({ seed: 43, stores: 3 });
   const { world } = stores;
   const [collecting, hearing, deaf] = [stores.client(), stores.client(), stores.client(deafFrom(stores.pd))];
@@ -85,7 +85,7 @@ test('versions stay until no gateway reads them any more, not even one that hear
   assert.equal((await world.settle(stores.pd.getGcState())).gcSafePoint, safePoint);
 });
 
-test('a gateway that closes does not wait for its round to end', async () => {
+test('closing a gateway does not wait for its running GC round', async () => {
   const stores = await Stores.open({ seed: 44, stores: 1 });
   const { storage } = stores.client();
   void storage.collectGarbage(await stores.now(storage));
@@ -94,7 +94,7 @@ test('a gateway that closes does not wait for its round to end', async () => {
   assert.equal((await stores.world.settle(stores.pd.getGcState())).gcSafePoint, 0n);
 });
 
-test('a range over several regions is destroyed, whatever the client knows of the regions', async () => {
+test('destroyRange clears a range over several regions although the region cache is stale', async () => {
   const stores = await Stores.open({ seed: 42, stores: 3 });
   await stores.split('m');
   const client = stores.client();

@@ -52,7 +52,7 @@ function dieAfterPrewrites({ wire }: Client): void {
 }
 
 for (const writes of [['n'], ['n', 'x']]) {
-  test(`writing ${writes} needs no separate check if a lost range is unchanged`, async () => {
+  test(`writing ${writes} needs no separate validation if a range lock was lost but the range is unchanged`, async () => {
     const { own, holder, settle, prepare, loseLock } = await open();
     await prepare(writes);
     await loseLock();
@@ -61,7 +61,7 @@ for (const writes of [['n'], ['n', 'x']]) {
   });
 
   for (const moves of [false, true])
-    test(`writing ${writes} fails if a lost range has changed on ${moves ? 'another' : 'the same'} store`, async () => {
+    test(`writing ${writes} fails if a range whose lock was lost has changed on ${moves ? 'another' : 'the same'} store`, async () => {
       const { stores, other, holder, settle, prepare, loseLock, intrude } = await open({ moves });
       await prepare(writes);
       await loseLock();
@@ -125,7 +125,7 @@ test('another client rolls an async commit back if the range has changed between
 });
 
 for (const change of ['split', 'transfer'])
-  test(`a watch keeps writers out, and vouches for nothing after a ${change}`, async () => {
+  test(`a range watch blocks writers, and no longer reports the range as unchanged after a ${change}`, async () => {
     const { stores, holder, settle, regionAt, intrude } = await open({ moves: change === 'transfer' });
     const watch = regionAt('c').rangeLocks.watch(holder.startTs, [{ range: RANGE, sinceTs: holder.startTs }]);
     await settle(() => watch.searched);
@@ -135,7 +135,7 @@ for (const change of ['split', 'transfer'])
     assert.ok(!watch.isUnchanged());
   });
 
-test('a range is released although a split has moved it away from the committed keys', async () => {
+test('a range lock is released although a split has separated it from the committed keys', async () => {
   const { stores, holder, settle, prepare, intrude } = await open();
   await prepare(['a', 'x']);
   await stores.split('b');
@@ -144,7 +144,7 @@ test('a range is released although a split has moved it away from the committed 
   await intrude();
 });
 
-test('without the feature, ranges are locked and checked with requests of their own', async () => {
+test('with stores of an earlier version, ranges are locked and validated by separate requests', async () => {
   const { own, holder, settle, prepare } = await open({ version: VERSION - 1 });
   assert.equal(holder.ranges?.lockingScan(RANGE, 'shared'), undefined);
   await prepare(['n']);
@@ -152,7 +152,7 @@ test('without the feature, ranges are locked and checked with requests of their 
   assert.deepEqual([own.wire.calls.get('checkRanges'), own.wire.calls.get('commit')], [1, 1]);
 });
 
-test('a scan does not count a range as locked that has changed since its timestamp', async () => {
+test('a locking scan does not treat a range as locked if it has changed since the read timestamp', async () => {
   const { holder, settle, intrude } = await open();
   await intrude();
   await settle(() => scanAndLock(holder));
@@ -176,7 +176,7 @@ test('a rollback releases the locks of a scan whose reply was lost', async () =>
 });
 
 for (const writes of [true, false])
-  test(`a ${writes ? 'writer' : 'reader'} that has used the remembered value of a lost lock cannot commit`, async () => {
+  test(`a ${writes ? 'writer' : 'reader'} cannot commit after using the cached value of a key whose lock was lost`, async () => {
     const { stores, other, holder, settle, regionAt } = await open();
     const { startTs } = holder;
     const lock = () => holder.lockKeys([key('n')], { forUpdateTs: startTs, waitTimeoutMs: 0, returnValues: true });
@@ -223,7 +223,7 @@ async function openApart() {
   return { ...opened, commitAround, loseLock };
 }
 
-test('a later reader waits for a reserved commit and sees it, and the resolved timestamp stays below it', async () => {
+test('a read after a commit_ts was reserved waits for that commit, and the resolved ts stays below it', async () => {
   const { stores, own, other, settle, regionAt, commitAround } = await openApart();
   let read: unknown;
   let resolvedTs = 0n;
@@ -239,7 +239,7 @@ test('a later reader waits for a reserved commit and sees it, and the resolved t
 });
 
 for (const loss of ['expiry', 'reload', 'split'])
-  test(`after the ${loss} of a reservation, the commit is above the reads that have missed it`, async () => {
+  test(`if a commit_ts reservation is lost (${loss}), the transaction commits above the reads made since`, async () => {
     const { stores, other, settle, regionAt, commitAround } = await openApart();
     let readTs = 0n as Ts;
     const { commitTs } = await commitAround(async () => {
@@ -251,13 +251,13 @@ for (const loss of ['expiry', 'reload', 'split'])
     assert.ok(commitTs > readTs);
   });
 
-test('a reserved commit is below a change of its lost range that follows the validation', async () => {
+test('a reserved commit_ts precedes a write made after the range was validated and its lock was lost', async () => {
   const { other, settle, commitAround, loseLock, intrude } = await openApart();
   const { commitTs } = await commitAround(() => loseLock().then(intrude));
   assert.equal(await settle(() => other.storage.snapshot(commitTs).get(key('d'))), undefined);
 });
 
-test('a failed validation releases the reservation and the locks at once', async () => {
+test('a failed range validation releases the commit_ts reservation and the locks at once', async () => {
   const { holder, settle, regionAt, loseLock, intrude } = await openApart();
   await loseLock().then(intrude);
   await assert.rejects(

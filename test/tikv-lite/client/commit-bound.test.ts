@@ -17,7 +17,7 @@ async function read(cluster: Cluster, key: Key): Promise<string | undefined> {
 for (const splits of [[], ['b']]) {
   const shape = splits.length === 0 ? 'one region' : 'two regions';
 
-  test(`within its bound a transaction over ${shape} commits without asking`, async () => {
+  test(`a transaction over ${shape} skips the schema check if its commit_ts is within the bound`, async () => {
     const cluster = await openCluster({ splits });
     const allowedUntil = ((await cluster.now()) + (1n << 40n)) as Ts;
     const bound: CommitBound = { allowedUntil, allow: () => Promise.reject(new Error('nobody should ask')) };
@@ -29,7 +29,7 @@ for (const splits of [[], ['b']]) {
     assert.equal(await read(cluster, keyOf('a')), '1');
   });
 
-  test(`beyond its bound a transaction over ${shape} asks about the timestamp it commits at`, async () => {
+  test(`a transaction over ${shape} checks the schema at its commit_ts if that exceeds the bound`, async () => {
     const cluster = await openCluster({ splits });
     const asked: Ts[] = [];
     const bound: CommitBound = {
@@ -47,7 +47,7 @@ for (const splits of [[], ['b']]) {
     assert.equal(await read(cluster, keyOf('c')), '2');
   });
 
-  test(`a refused transaction over ${shape} leaves neither data nor locks`, async () => {
+  test(`a transaction over ${shape} that fails the schema check leaves neither data nor locks`, async () => {
     const cluster = await openCluster({ splits });
     const refusal = new TransactionError('schema-changed', 'the table is another one now');
     const bound: CommitBound = { allowedUntil: await cluster.now(), allow: () => Promise.reject(refusal) };

@@ -21,7 +21,7 @@ function fillTwoPhase(txn: Transaction, value: string): void {
   }
 }
 
-test('two regions, few keys: async commit, one trip through each log before success', async () => {
+test('a small transaction over two regions commits with two Raft proposals per region and leaves no locks', async () => {
   const cluster = await openCluster({ splits: ['m'] });
   const txn = await cluster.begin('optimistic');
   txn.put(key('a'), bytes('1'));
@@ -36,7 +36,7 @@ test('two regions, few keys: async commit, one trip through each log before succ
   );
 });
 
-test('one region: one phase, one trip', async () => {
+test('a transaction within one region commits in one phase with one Raft proposal', async () => {
   const cluster = await openCluster({ splits: ['m'] });
   await write(cluster, { n: '1', o: '1', p: '1' });
   assert.deepEqual(
@@ -45,7 +45,7 @@ test('one region: one phase, one trip', async () => {
   );
 });
 
-test('two phases: all or nothing after a crash before the primary is committed', async () => {
+test('two-phase commit: readers roll back after a crash before the primary is committed', async () => {
   const cluster = await openCluster({ splits: ['m'] });
   await write(cluster, { a1000: 'old', n1000: 'old' });
   const txn = await cluster.begin('optimistic');
@@ -62,7 +62,7 @@ test('two phases: all or nothing after a crash before the primary is committed',
   assert.equal(await read(cluster, 'a1001'), undefined);
 });
 
-test('two phases: rolled forward after a crash that the primary’s commit survived', async () => {
+test('two-phase commit: readers roll forward after a crash once the primary is committed', async () => {
   const cluster = await openCluster({ splits: ['m'] });
   const txn = await cluster.begin('optimistic');
   fillTwoPhase(txn, 'new');
@@ -103,7 +103,7 @@ test('async commit: one region never got its locks, so readers roll it back', as
   assert.equal(cluster.storage.state.locks, 0);
 });
 
-test('async commit: a region whose reply is lost for good fails the commit once the primary is rolled back', async () => {
+test('async commit: if a prewrite reply never arrives, the transaction fails and is rolled back', async () => {
   const cluster = await openCluster({ splits: ['m'] });
   cluster.regions[1]!.failures.push('store-failed');
   cluster.regions[1]!.appliesFailed = true;
@@ -116,7 +116,7 @@ test('async commit: a region whose reply is lost for good fails the commit once 
   assert.equal(await read(cluster, 'n'), undefined);
 });
 
-test('a lost reply of a one-phase commit is found out by the retry, in both modes', async () => {
+test('a one-phase commit retried after a lost reply succeeds without a second write, optimistic or pessimistic', async () => {
   for (const mode of ['optimistic', 'pessimistic'] as const) {
     const cluster = await openCluster();
     await write(cluster, { a: '0' });
@@ -131,7 +131,7 @@ test('a lost reply of a one-phase commit is found out by the retry, in both mode
   }
 });
 
-test('pessimistic locks lost in a crash: the commit succeeds when nobody came between', async () => {
+test('a transaction whose pessimistic locks were lost in a crash commits if its keys are unchanged', async () => {
   const cluster = await openCluster();
   const txn = await cluster.begin();
   await txn.lockKeys([key('a')], { forUpdateTs: await cluster.now(), waitTimeoutMs: 0 });
@@ -155,7 +155,7 @@ test('a full disk fails the commit and leaves no locks in memory', async () => {
   assert.equal(await read(cluster, 'a'), '2');
 });
 
-test('a busy region is asked again', async () => {
+test('a commit is retried after server-is-busy and not-leader errors', async () => {
   const cluster = await openCluster({ splits: ['m'] });
   cluster.regions[0]!.failures.push('server-is-busy', 'not-leader');
   await write(cluster, { a: '1' });
@@ -164,7 +164,7 @@ test('a busy region is asked again', async () => {
   assert.deepEqual([await read(cluster, 'a'), await read(cluster, 'z')], ['2', '2']);
 });
 
-test('a read waits for a one-phase commit in flight below its timestamp, the latest read does not', async () => {
+test('a snapshot read waits for an in-flight one-phase commit below its timestamp, but getLatest does not', async () => {
   const cluster = await openCluster();
   await write(cluster, { a: '1', b: '1' });
   const txn = await cluster.begin('optimistic');
@@ -197,7 +197,7 @@ test('a transaction larger than a log entry commits in two phases, in bounded pr
   assert.equal((await snapshot.scan({ start: key('a') }, {}).next(1000)).length, 100);
 });
 
-test('old versions are found although scans answer later', async () => {
+test('a snapshot reads old versions when engine scans are asynchronous', async () => {
   const cluster = await openCluster();
   await write(cluster, { a: '1', b: '1' });
   const snapshot = cluster.storage.snapshot(await cluster.now());
@@ -211,7 +211,7 @@ test('old versions are found although scans answer later', async () => {
   );
 });
 
-test('a commit deep in history is found although its pages come later', async () => {
+test('checkTxnStatus finds a commit under 100 newer versions when engine scans are asynchronous', async () => {
   const cluster = await openCluster();
   const [region] = cluster.regions;
   await write(cluster, { a: 'first' });

@@ -6,7 +6,7 @@ import { bytes, key, openCluster, write } from './cluster.ts';
 /**
  * After a restart the commit may be found in the log, with a commit_ts below that of reads served after the failure.
  */
-test('after a store failed in the middle of a one-phase commit, nothing is read as it was before', async () => {
+test('after a store fails during a one-phase commit, reads fail instead of returning old values', async () => {
   const cluster = await openCluster();
   await write(cluster, { a: '1', b: '1' });
   const txn = await cluster.begin('optimistic');

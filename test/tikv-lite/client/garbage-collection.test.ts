@@ -45,7 +45,7 @@ test('reads at and above the safe point are unchanged, older ones are refused', 
   }
 });
 
-test('deleted keys leave nothing behind, even those that never existed', async () => {
+test('GC removes all records of deleted keys, even of keys that never existed', async () => {
   const cluster = await openCluster();
   await write(cluster, { a: '1', b: '1' });
   await write(cluster, { a: undefined, b: undefined, never: undefined });
@@ -58,7 +58,7 @@ test('deleted keys leave nothing behind, even those that never existed', async (
   assert.equal((await cluster.regions[0]!.read().scan({ start: key('') }, 100, false)).length, 0);
 });
 
-test('history is not walked again before the safe point has passed a write', async () => {
+test('GC does not rescan old versions until the safe point has passed another write', async () => {
   const cluster = await openCluster();
   const region = cluster.regions[0]!;
   const collect = (safePoint: Ts): Promise<number> => cluster.world.settle(cluster.storage.collectGarbage(safePoint));
@@ -76,7 +76,7 @@ test('history is not walked again before the safe point has passed a write', asy
   assert.equal(await collect(await cluster.now()), 1, 'what was written behind the last walk');
 });
 
-test('the locks of dead transactions below the safe point are settled first', async () => {
+test('GC resolves the locks of dead transactions below the safe point', async () => {
   const cluster = await openCluster({ splits: ['m'] });
   cluster.regions[0]!.failures.push(undefined, 'store-failed');
   cluster.regions[1]!.failures.push('store-failed');
@@ -91,7 +91,7 @@ test('the locks of dead transactions below the safe point are settled first', as
   assert.equal(cluster.storage.state.locks, 0);
 });
 
-test('a commit stays known while one of its locks is left in another region', async () => {
+test('GC does not lose a commit whose secondary lock is still unresolved in another region', async () => {
   const cluster = await openCluster({ splits: ['m'] });
   cluster.regions[1]!.failures.push(undefined, 'store-failed');
   await write(cluster, { a: '1', n: '1' });
@@ -104,7 +104,7 @@ test('a commit stays known while one of its locks is left in another region', as
   assert.equal(await read(cluster, 'n'), '1');
 });
 
-test('what a held snapshot shows stays until it is let go', async () => {
+test('GC keeps the versions of a held snapshot until it is released', async () => {
   const cluster = await openCluster();
   await collecting(cluster);
   await write(cluster, { a: '1' });
@@ -120,7 +120,7 @@ test('what a held snapshot shows stays until it is let go', async () => {
   assert.throws(() => snapshot.get(key('a')), { kind: 'snapshot-too-old' });
 });
 
-test('rounds run by themselves and stop short of running transactions', async () => {
+test('periodic GC does not advance the safe point past the start_ts of a running transaction', async () => {
   const cluster = await openCluster();
   await collecting(cluster);
   await write(cluster, { a: '1' });
@@ -137,7 +137,7 @@ test('rounds run by themselves and stop short of running transactions', async ()
   await cluster.world.settle(cluster.storage.close());
 });
 
-test('what an earlier life may have collected is not readable after a start', async () => {
+test('after a restart, reads at timestamps that GC may already have passed fail as too old', async () => {
   const cluster = await openCluster();
   await collecting(cluster);
   await write(cluster, { a: '1' });

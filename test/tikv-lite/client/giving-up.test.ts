@@ -6,7 +6,7 @@ import { StoreUnreachableError } from '../../../tikv-lite/txn/kv-service.ts';
 import { READS } from './reads.ts';
 import { Stores } from './stores.ts';
 
-test('a store that cannot be reached is not taken for a lock', async () => {
+test('a read from an unreachable store reports the connection failure, not a lock wait', async () => {
   const stores = await Stores.open({ seed: 23, stores: 1 });
   const { storage, wire } = stores.client();
   await stores.write(storage, { a: '1', z: '1' });

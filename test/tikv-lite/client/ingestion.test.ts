@@ -57,7 +57,7 @@ test('pairs are ingested despite lost and repeated requests, a split, a leader t
   for (const node of stores.cluster.nodes) assert.deepEqual(node.contents(history), [], 'no key has a second version');
 });
 
-test('TiKV and stores of an earlier version get a transaction', async () => {
+test('ingestion falls back to a transaction on TiKV and on stores of an earlier version', async () => {
   const stores = await Stores.open({ seed: 5, stores: 1 });
   const tikv = stores.client(stores.pd, { isTikv: true });
   await stores.world.settle(stores.pd.putStore(aStore(9 as StoreId, { version: '8.5.0+shoal.3' })));

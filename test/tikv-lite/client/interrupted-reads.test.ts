@@ -73,12 +73,12 @@ for (const [name, read] of Object.entries(READS)) {
   });
 }
 
-test('a read of the newest version can be interrupted, too', async () => {
+test('a read of the newest version in a region without a leader can be interrupted', async () => {
   const { stores, client } = await leaderless();
   await endsEarly(stores, client, ({ checkInterrupted }) => client.storage.getLatest(A, checkInterrupted));
 });
 
-test('so can reads inside a transaction, of its snapshot and of the newest data', async () => {
+test('snapshot reads and current reads of a transaction can be interrupted in a region without a leader', async () => {
   const { stores, client, snapshot } = await leaderless();
   const begin = ({ checkInterrupted }: Statement) =>
     client.storage.begin(snapshot.ts, { mode: 'pessimistic', maxMemoryBytes: 1 << 20, checkInterrupted });

@@ -13,7 +13,7 @@ function sorted(keys: readonly string[]): string[] {
   return Array.from(block.inOrder(), (at) => block.keyAt(at));
 }
 
-test('keys with long beginnings in common are sorted as their bytes', () => {
+test('keys with long common prefixes sort in byte order', () => {
   const part = fc.constantFrom('', '\0', '\0\0\0\0', '\x01', '\x7f', '\x80', '\xff\xff\xff\xff', 'table_r');
   const key = fc.array(part, { maxLength: 7 }).map((parts) => parts.join(''));
   fc.assert(
@@ -24,7 +24,7 @@ test('keys with long beginnings in common are sorted as their bytes', () => {
   );
 });
 
-test('of keys that differ in their zeros at the end the shorter comes first', () => {
+test('keys that differ only in trailing zero bytes sort shortest first', () => {
   const keys = Array.from({ length: 40 }, (_, i) => `k${'\0'.repeat((i * 7) % 40)}`);
   assert.deepEqual(sorted(keys), keys.toSorted());
 });

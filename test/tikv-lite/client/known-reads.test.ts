@@ -32,7 +32,7 @@ async function warmCluster(splits: readonly string[] = []): Promise<Cluster> {
   return cluster;
 }
 
-test('several ranges, or keys, are read at once when they are in memory', async () => {
+test('several ranges or keys are read synchronously when they are cached', async () => {
   const cold = await openCluster({ isCached: true });
   assert.equal(scanned(cold.storage.snapshot(await cold.now())), undefined);
   const cluster = await warmCluster();
@@ -43,7 +43,7 @@ test('several ranges, or keys, are read at once when they are in memory', async 
   assert.deepEqual(gotAtOnce(now, 'ebca'), ['e=1', 'a=1']);
 });
 
-test('an older snapshot looks for the versions of its time by itself', async () => {
+test('a snapshot older than a cached write falls back to an ordinary read and gets the old version', async () => {
   const cluster = await warmCluster();
   const before = cluster.storage.snapshot(await cluster.now());
   assert.deepEqual(scanned(before), ['a=1', 'b=1', 'e=1']);
@@ -56,7 +56,7 @@ test('an older snapshot looks for the versions of its time by itself', async () 
   );
 });
 
-test('a transaction that has written reads through its writes', async () => {
+test('a transaction with buffered writes skips the cached scan, and a batch get sees those writes', async () => {
   const cluster = await warmCluster();
   const transaction = await cluster.begin();
   assert.deepEqual(scanned(transaction), ['a=1', 'b=1', 'e=1']);
@@ -65,7 +65,7 @@ test('a transaction that has written reads through its writes', async () => {
   assert.deepEqual(gotAtOnce(transaction, 'bea'), ['b=1', 'e=1', 'a=own']);
 });
 
-test('a commit that is under way is waited for', async () => {
+test('keys with an in-flight commit are not read synchronously until the commit completes', async () => {
   const cluster = await warmCluster();
   cluster.regions[0]?.hold();
   const transaction = await cluster.begin('optimistic');
@@ -81,7 +81,7 @@ test('a commit that is under way is waited for', async () => {
   assert.deepEqual(scanned(reader), ['a=1', 'b=1', 'e=2']);
 });
 
-test('ranges of several regions are read one by one', async () => {
+test('a cached scan declines ranges in several regions, but a batch get across them stays synchronous', async () => {
   const cluster = await warmCluster(['d']);
   const reader = cluster.storage.snapshot(await cluster.now());
   assert.equal(scanned(reader), undefined);

@@ -11,7 +11,7 @@ const PREWRITES = 10;
 const names = Array.from({ length: KEYS }, (_, i) => `${i % 2 === 0 ? 'a' : 'n'}${(i * 7919) % KEYS}`);
 
 for (const mode of ['pessimistic', 'optimistic'] as const) {
-  test(`many keys in two regions are committed, those that were only locked among them (${mode})`, async () => {
+  test(`a large commit over two regions writes all rows and leaves lock-only keys unchanged (${mode})`, async () => {
     const cluster = await openCluster({ splits: ['m'] });
     await write(cluster, { locked: 'old', a0: 'old' });
     const txn = await cluster.begin(mode);
@@ -39,7 +39,7 @@ test('in a single process, a large commit returns after its locks are gone', asy
   assert.equal(await cluster.world.settle(locksAtReturn), 0);
 });
 
-test('many keys of which the last cannot be written leave nothing behind', async () => {
+test('a large commit that fails on its last key leaves no data, no locks and one rollback record', async () => {
   const cluster = await openCluster({ splits: ['m'] });
   await write(cluster, { z: 'taken' });
   const txn = await cluster.begin('optimistic');
@@ -52,7 +52,7 @@ test('many keys of which the last cannot be written leave nothing behind', async
   assert.equal(statuses.length, 1, 'only the primary has a rollback record');
 });
 
-test('a commit that is interrupted while its keys are put in order ends in the next turn, and frees its locks', async () => {
+test('a commit that is killed while sorting its keys ends at the next yield and releases its locks', async () => {
   const cluster = await openCluster({ splits: ['m'] });
   const { machine, world, storage } = cluster;
   let isKilled = false;
@@ -93,7 +93,7 @@ async function scan(cluster: Cluster, start: string, reverse: boolean): Promise<
 }
 
 for (const isCommitted of [true, false]) {
-  test(`a large transaction that died ${isCommitted ? 'after' : 'before'} its commit takes no memory and is cleared`, async () => {
+  test(`the locks of a large transaction that died ${isCommitted ? 'after' : 'before'} its commit stay on disk and are resolved`, async () => {
     const cluster = await dieBeforeTheEnd(isCommitted);
     assert.equal(cluster.storage.state.locks, 2, 'one stretch in each region');
     if (!isCommitted) await cluster.world.run(30_000);
@@ -113,7 +113,7 @@ for (const isCommitted of [true, false]) {
   });
 }
 
-test('keys are put in order in turns, whatever their order was', async () => {
+test('cooperativeSort sorts ascending, descending, shuffled and empty key lists', async () => {
   const { machine, world } = await openCluster();
   const yieldPoint = () => yieldNow(machine.timers);
   for (const step of [1, 7919, 9999]) {
@@ -124,7 +124,7 @@ test('keys are put in order in turns, whatever their order was', async () => {
   assert.deepEqual(await world.settle(cooperativeSort([], yieldPoint)), []);
 });
 
-test('ten thousand locks in two regions are given up within ten turns', async () => {
+test('a rollback of 10,000 locks yields in between and completes within ten event-loop iterations', async () => {
   const cluster = await openCluster({ splits: ['m'] });
   const { machine, world, storage } = cluster;
   const txn = await cluster.begin('pessimistic');

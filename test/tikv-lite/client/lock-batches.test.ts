@@ -61,7 +61,7 @@ function numbers(from: number, to: number): number[] {
   return Array.from({ length: to - from }, (_, i) => from + i);
 }
 
-test('keys that nobody holds are locked with one request per region', async () => {
+test('unlocked keys are locked with one request per region', async () => {
   const { stores, client, begin, lock, free } = await open(41);
   const txn = await begin();
   const { locked } = await lock(txn, 0, ROWS);
@@ -76,7 +76,7 @@ test('keys that nobody holds are locked with one request per region', async () =
   assert.deepEqual(await free(0, ROWS), numbers(0, ROWS));
 });
 
-test('who meets another holder has the keys before that one, and none behind it', async () => {
+test('a batch that meets the lock of another transaction locks the keys before it and none after it', async () => {
   const { begin, lock, free } = await open(42);
   const holder = await begin();
   await lock(holder, 15, 16);
@@ -85,7 +85,7 @@ test('who meets another holder has the keys before that one, and none behind it'
   assert.deepEqual(await free(0, ROWS), numbers(16, ROWS));
 });
 
-test('SKIP LOCKED takes all others', async () => {
+test('SKIP LOCKED locks all keys of a batch except the one that another transaction holds', async () => {
   const { client, begin, lock } = await open(43);
   const holder = await begin();
   await lock(holder, 15, 16);
@@ -95,7 +95,7 @@ test('SKIP LOCKED takes all others', async () => {
   assert.equal(client.wire.calls.get('pessimisticLockAll'), 5);
 });
 
-test('a wait for one key goes on to those behind it', async () => {
+test('a batch that waits for one key locks the remaining keys once that key is released', async () => {
   const { stores, begin, lock, free } = await open(44);
   const holder = await begin();
   await lock(holder, 15, 16);
@@ -107,7 +107,7 @@ test('a wait for one key goes on to those behind it', async () => {
   assert.equal((await waiting).locked.length, ROWS);
 });
 
-test('a duplicate is told of the first key that exists, with the keys before it locked', async () => {
+test('a batch reports its first duplicate key and keeps the keys before it locked', async () => {
   const { begin, lock, free } = await open(45);
   const txn = await begin();
   const claimed = lock(txn, 0, ROWS, { shouldNotExist: true, returnValues: true });
@@ -115,7 +115,7 @@ test('a duplicate is told of the first key that exists, with the keys before it 
   assert.deepEqual(await free(0, ROWS), numbers(37, ROWS));
 });
 
-test('a key that changed since is locked, and the statement told to be redone', async () => {
+test('a key changed after for_update_ts is locked with a write conflict, and the retry succeeds', async () => {
   const { stores, client, begin, lock, free } = await open(46);
   const txn = await begin();
   const forUpdateTs = await stores.now(client.storage);
@@ -125,7 +125,7 @@ test('a key that changed since is locked, and the statement told to be redone', 
   assert.equal((await lock(txn, 0, ROWS)).locked.length, ROWS);
 });
 
-test('so is one that changed under another leader', async () => {
+test('a key changed after for_update_ts under the previous leader causes a write conflict', async () => {
   const { stores, client, begin, lock } = await open(48);
   await stores.moveLeader(row(12), 1);
   const txn = await begin();
@@ -137,7 +137,7 @@ test('so is one that changed under another leader', async () => {
   await assert.rejects(lock(txn, 10, 30, { forUpdateTs }), { kind: 'write-conflict', key: row(12) });
 });
 
-test('own writes and keys that are locked already are no obstacle', async () => {
+test('a batch succeeds if the transaction has already written or locked some of its keys', async () => {
   const { client, begin, lock } = await open(47);
   const txn = await begin();
   await lock(txn, 3, 5);
@@ -146,7 +146,7 @@ test('own writes and keys that are locked already are no obstacle', async () => 
   assert.equal(client.wire.calls.get('pessimisticLock'), 1);
 });
 
-test('an answer that is lost is asked for again', async () => {
+test('a batch lock request is retried when its reply is lost', async () => {
   const { client, begin, lock, free } = await open(48);
   const txn = await begin();
   let lost = 0;
@@ -159,7 +159,7 @@ test('an answer that is lost is asked for again', async () => {
   assert.deepEqual(await free(0, ROWS), []);
 });
 
-test('what a request with a lost answer may have locked is released when the statement fails', async () => {
+test('a failed statement releases the locks that a request with a lost reply may have taken', async () => {
   const { stores, client, begin, lock, free } = await open(49);
   const txn = await begin();
   client.wire.beforeReply = (method, storeId) => {
@@ -173,7 +173,7 @@ test('what a request with a lost answer may have locked is released when the sta
   assert.deepEqual(await free(0, 10), numbers(0, 10));
 });
 
-test('locks taken together are lost with their leader and found out as others are', async () => {
+test('a commit aborts if its batch locks were lost in a leader crash and a key has changed since', async () => {
   const { stores, client, begin, lock } = await open(50);
   const txn = await begin();
   await lock(txn, 10, 20);

@@ -8,7 +8,7 @@ import { Stores } from './stores.ts';
 /** Two of them are more than a log entry holds. */
 const LONG = (6 << 20) - 1024;
 
-test('a value of almost 6 MiB takes the place of another one, which can still be read', async () => {
+test('overwriting a value of almost 6 MiB keeps the older versions readable', async () => {
   const stores = await Stores.open({ seed: 11, stores: 1, segmentBytes: 16 << 20 });
   const { storage } = stores.client();
   const versions = ['1', '2', '3'].map((digit) => digit.repeat(LONG));

@@ -26,7 +26,7 @@ async function slowSnapshot(checkInterrupted: () => void) {
   return { world, timers: machine.timers, snapshot: storage.snapshot(ts, { checkInterrupted }) };
 }
 
-test('a scan that finds nothing for long lets others have their turn', async () => {
+test('a long scan that finds no rows yields to other tasks', async () => {
   const { world, timers, snapshot } = await slowSnapshot(() => undefined);
   const order: string[] = [];
   timers.nextTurn(() => order.push('other'));
@@ -36,7 +36,7 @@ test('a scan that finds nothing for long lets others have their turn', async () 
   assert.deepEqual(order, ['other', 'z']);
 });
 
-test('and ends when its statement is killed', async () => {
+test('a long scan that finds no rows stops when its statement is killed', async () => {
   const { world, snapshot } = await slowSnapshot(() => {
     throw new Error('killed');
   });
@@ -65,7 +65,7 @@ async function halfCommitted(cluster: Cluster, host: RegionHost, keys: readonly 
   return startTs;
 }
 
-test('the locks of a large transaction are cleared for as long as somebody waits for that', async () => {
+test('the locks of a large transaction are resolved page by page until the caller stops waiting', async () => {
   const cluster = await openCluster();
   const { regions, oracle, machine, world } = cluster;
   const { clock, timers } = machine;

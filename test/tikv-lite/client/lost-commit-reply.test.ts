@@ -8,7 +8,7 @@ const A = key('a'.padEnd(2100, '.'));
 const Z = key('z'.padEnd(2100, '.'));
 
 /** The first commit of the primary succeeds, its response is lost, and the client retries. */
-test('a commit whose answer was lost is repeated at the same timestamp', async () => {
+test('a commit whose reply was lost is retried with the same commit_ts', async () => {
   const cluster = await openCluster({ splits: ['m'] });
   const first = cluster.regions[0];
   assert.ok(first !== undefined);

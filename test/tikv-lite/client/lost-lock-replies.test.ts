@@ -18,7 +18,7 @@ function loseLockReplies({ wire }: Client, seen: () => void): void {
   };
 }
 
-test('a statement that is killed while a store does not answer asks no further, and leaves no lock', async () => {
+test('a statement killed while a store is unresponsive stops retrying and leaves no lock', async () => {
   const stores = await Stores.open({ seed: 9, stores: 3 });
   const client = stores.client();
   const startTs = await stores.now(client.storage);

@@ -39,7 +39,7 @@ for (const [what, keys, methods] of [
   ['async commit', ['a', 'n'], ['prewrite']],
   ['the background commit', ['a', 'n'], ['commit']],
 ] as const) {
-  test(`${what}: a lost answer is found out by asking again`, async () => {
+  test(`${what}: the commit succeeds by retrying after lost replies`, async () => {
     const { stores, client } = await open(31);
     loseReplies(client, methods, 2);
     await commit(stores, client, keys);
@@ -47,7 +47,7 @@ for (const [what, keys, methods] of [
   });
 }
 
-test('one phase: when no answer ever comes, not even about the rollback, the outcome is undetermined', async () => {
+test('one-phase commit: the outcome is undetermined if all prewrite and rollback replies are lost', async () => {
   const { stores, client } = await open(32);
   loseReplies(client, ['prewrite', 'batchRollback'], Number.POSITIVE_INFINITY);
   await assert.rejects(commit(stores, client, ['a', 'b']), { kind: 'undetermined' });
@@ -56,7 +56,7 @@ test('one phase: when no answer ever comes, not even about the rollback, the out
   assert.equal(await stores.read(client.storage, 'b'), '1');
 });
 
-test('one phase: answers lost for long, and the rollback finds the commit: success', async () => {
+test('one-phase commit: succeeds if all prewrite replies are lost but the rollback finds it committed', async () => {
   const { stores, client } = await open(33);
   loseReplies(client, ['prewrite'], Number.POSITIVE_INFINITY);
   await commit(stores, client, ['a', 'b']);
@@ -64,7 +64,7 @@ test('one phase: answers lost for long, and the rollback finds the commit: succe
   assert.equal(await stores.read(client.storage, 'a'), '1');
 });
 
-test('one phase: requests that never arrive fail for certain, and a late one does nothing', async () => {
+test('one-phase commit: fails if no prewrite arrives, and a late prewrite is rejected', async () => {
   const { stores, client } = await open(34);
   client.wire.beforeCall = (method, storeId) => {
     if (method === 'prewrite') throw new StoreUnreachableError(storeId, 'lost on its way', true);
@@ -95,7 +95,7 @@ test('one phase: requests that never arrive fail for certain, and a late one doe
   assert.equal(await stores.read(client.storage, 'a'), '0');
 });
 
-test('two phases: the answer about the primary is lost for good: undetermined, or committed when the rollback says so', async () => {
+test('two-phase commit: with all commit replies lost, it succeeds if the rollback replies, else is undetermined', async () => {
   const { stores, client } = await open(35);
   const many = Array.from({ length: 300 }, (_, i) => `${i % 2 === 0 ? 'a' : 'n'}${i}`);
   loseReplies(client, ['commit'], Number.POSITIVE_INFINITY);
@@ -113,7 +113,7 @@ test('two phases: the answer about the primary is lost for good: undetermined, o
   for (const key of many) assert.equal(await stores.read(client.storage, key), '1');
 });
 
-test('stale-command without end: the outcome is closed or undetermined, never unavailable with data behind it', async () => {
+test('a commit is undetermined if every prewrite and rollback returns stale-command', async () => {
   const { stores, client } = await open(36);
   const stale = (kind: RegionErrorKind) => new RegionError(kind, 1 as never, 'leadership was lost');
   client.wire.beforeReply = (method) => {
@@ -122,7 +122,7 @@ test('stale-command without end: the outcome is closed or undetermined, never un
   await assert.rejects(commit(stores, client, ['a', 'b']), { kind: 'undetermined' });
 });
 
-test('a prewrite that comes again says so, whatever became of the first: a network may have delivered that twice', async () => {
+test('a prewrite that is resent after not-leader carries the retry flag', async () => {
   const { stores, client } = await open(37);
   const retries: unknown[] = [];
   client.wire.beforeCall = (method, _storeId, [request]) => {

@@ -45,7 +45,7 @@ test('a transaction over four regions on three stores is read back by get, batch
   await world.settle(client.storage.close());
 });
 
-test('a client with an outdated view of the regions finds everything after splits and moved leaders', async () => {
+test('a client with a stale region cache reads all rows after splits and leader transfers', async () => {
   const { stores, client } = await withRows(2);
   assert.equal(await stores.read(client.storage, rowKey(5)), '5');
   await stores.split(rowKey(5));
@@ -59,7 +59,7 @@ test('a client with an outdated view of the regions finds everything after split
   assert.equal(await stores.read(other.storage, rowKey(26)), 'c');
 });
 
-test('a leader that dies: reads and writes go on, nothing acknowledged is lost', async () => {
+test('after a leader crashes, reads and writes continue and no acknowledged write is lost', async () => {
   const { stores, client } = await withRows(3);
   await stores.write(client.storage, { [rowKey(35)]: 'before' });
   const leader = await stores.leaderAt(rowKey(35));
@@ -73,7 +73,7 @@ test('a leader that dies: reads and writes go on, nothing acknowledged is lost',
   assert.equal(await stores.read(client.storage, rowKey(36)), 'after');
 });
 
-test('pessimistic locks go with their keys at a split', async () => {
+test('pessimistic locks stay held in both regions after a split', async () => {
   const { stores, client } = await withRows(4);
   const { world } = stores;
   const txn = await stores.begin(client.storage);
@@ -95,7 +95,7 @@ test('pessimistic locks go with their keys at a split', async () => {
   assert.equal(await stores.read(client.storage, rowKey(7)), 'y');
 });
 
-test('whoever waits for a lock that moves in a split gets it in the new region', async () => {
+test('a transaction that waits for a lock during a split acquires it in the new region', async () => {
   const { stores, client } = await withRows(5);
   const { world } = stores;
   const holder = await stores.begin(client.storage);
@@ -115,7 +115,7 @@ test('whoever waits for a lock that moves in a split gets it in the new region',
   await world.settle(Promise.resolve(waiter.rollback()));
 });
 
-test('pessimistic locks outlive a planned change of leader', async () => {
+test('pessimistic locks survive a leader transfer', async () => {
   const { stores, client } = await withRows(6);
   const { world } = stores;
   const key = keyOf(rowKey(12));
@@ -141,7 +141,7 @@ test('pessimistic locks outlive a planned change of leader', async () => {
   );
 });
 
-test('a deadlock over two stores is found; its victim is told at once and the other goes on', async () => {
+test('a deadlock across two stores promptly fails one transaction, and the other gets its lock', async () => {
   const { stores, client } = await withRows(7);
   const { world } = stores;
   const [here, there] = [keyOf(rowKey(12)), keyOf(rowKey(22))];
@@ -169,7 +169,7 @@ test('a deadlock over two stores is found; its victim is told at once and the ot
   assert.ok(world.queue.nowMs - beganMs < 1500, `found after ${world.queue.nowMs - beganMs} ms`);
 });
 
-test('a merge: data, pessimistic locks and those who wait for them come along', async () => {
+test('a merge preserves data, pessimistic locks and lock waiters', async () => {
   const { stores, client } = await withRows(8);
   const { world } = stores;
   const key = keyOf(rowKey(22));

@@ -40,7 +40,7 @@ async function open() {
   return { stores, storage, wire, settle, region, prewrite, commit, locks };
 }
 
-test('a read resolves the locks of a committed transaction that lie before those of an older one', async () => {
+test('a read resolves the locks of a committed transaction that precede those of an older one', async () => {
   const { stores, storage, prewrite, commit, locks } = await open();
   await prewrite(keysOf('b', 20));
   const keys = keysOf('a', 20);
@@ -98,7 +98,7 @@ test('a transaction of long keys commits although they do not fit into one Raft 
   }
 });
 
-test('a client outlasts its usual backoff limit while TiKV is busy, although TiKV names no time', async () => {
+test('a client retries beyond its usual backoff limit while TiKV is busy and suggests no backoff time', async () => {
   const { stores, storage, wire } = await open();
   const untilMs = stores.world.queue.nowMs + 55_000;
   wire.beforeCall = () => {
@@ -109,7 +109,7 @@ test('a client outlasts its usual backoff limit while TiKV is busy, although TiK
   assert.equal(await stores.read(storage, 'a'), '1');
 });
 
-test('a key that was deleted after for_update_ts is missing, and no write conflict', async () => {
+test('locking with onlyIfExists skips a key deleted after for_update_ts, without a write conflict', async () => {
   const { stores, storage, settle } = await open();
   await stores.write(storage, { a: '1' });
   const [locking, deleting] = [await stores.begin(storage), await stores.begin(storage, 'optimistic')];
@@ -135,7 +135,7 @@ test('rows that fill a page are requested one at a time', async () => {
   assert.equal(most, 1);
 });
 
-test('a read outlasts an election of TiKV', async () => {
+test('a read keeps retrying through a TiKV leader election', async () => {
   const { stores, storage, wire } = await open();
   const untilMs = stores.world.queue.nowMs + 25_000;
   wire.beforeCall = (_, storeId) => {
@@ -144,7 +144,7 @@ test('a read outlasts an election of TiKV', async () => {
   assert.equal(await stores.read(storage, 'a'), undefined);
 });
 
-test('a page shrinks after a timeout, and grows again', async () => {
+test('the scan page size shrinks after a timeout, and grows again', async () => {
   const { stores, storage, wire, settle } = await open();
   const prefix = 'rows of one table ';
   await stores.write(storage, Object.fromEntries(keysOf(prefix, 1000).map((key) => [key, 'v'])));

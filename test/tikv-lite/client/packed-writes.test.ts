@@ -22,7 +22,7 @@ async function openFiles(): Promise<{ readonly world: SimulatedWorld; readonly f
   return { world, files };
 }
 
-test('values in a file, keys in order both ways, and a way back to what was there before', async () => {
+test('a write buffer spilled to a file scans in both directions and rolls back to a savepoint', async () => {
   const { world, files } = await openFiles();
   const writes = new PackedWrites(files, 1 << 20);
   const put = (i: number, value: Uint8Array | null) => writes.write(nameOf(i), value, i, i % 2 === 0);
@@ -59,7 +59,7 @@ test('values in a file, keys in order both ways, and a way back to what was ther
   assert.equal(files.usedBytes, 0);
 });
 
-test('keys of any bytes and lengths are found and in order, whatever was read and taken back in between', async () => {
+test('buffered keys of any bytes and length stay readable and sorted across scans and savepoint rollbacks', async () => {
   const units = ['\0', '\x01', '\x7f', '\x80', '\xff', '\0\0\0', 'k'.repeat(61)];
   const keyAt = (n: number) =>
     Array.from(n.toString(7), (digit) => units[Number(digit)])
@@ -93,7 +93,7 @@ test('keys of any bytes and lengths are found and in order, whatever was read an
   );
 });
 
-test('keys are found after their tables have grown', () => {
+test('buffered keys are found after the hash tables have grown', () => {
   const writes = new PackedWrites(undefined, 0);
   for (let n = 0; n < 100_000; n++) writes.write(`k${n}` as Key, null, n, false);
   for (let n = 0; n < 100_000; n++) assert.equal(writes.get(`k${n}` as Key)?.order, n);

@@ -12,7 +12,7 @@ async function lock(cluster: Cluster, txn: Transaction, keys: string[], more: Pa
   return txn.lockKeys(keys.map(key), await options(cluster, more));
 }
 
-test('a free lock is taken without a promise and without the log', async () => {
+test('an uncontended lock is acquired synchronously and without a Raft proposal', async () => {
   const cluster = await openCluster();
   const txn = await cluster.begin();
   const before = cluster.regions[0]!.proposals;
@@ -68,7 +68,7 @@ test('a waiter whose holder rolled back gets the lock at its own forUpdateTs', a
   assert.deepEqual((await cluster.world.settle(waiting)).locked, ['a']);
 });
 
-test('waiting ends with lock-wait-timeout after the time given, however long the server waits at once', async () => {
+test('a lock wait fails with lock-wait-timeout after the requested time, even across several server-side waits', async () => {
   const cluster = await openCluster();
   const holder = await cluster.begin();
   await lock(cluster, holder, ['a']);
@@ -83,7 +83,7 @@ test('waiting ends with lock-wait-timeout after the time given, however long the
   await holder.commit();
 });
 
-test('NOWAIT fails at once, SKIP LOCKED passes the locked keys by', async () => {
+test('NOWAIT fails at once on a locked key, and SKIP LOCKED skips it', async () => {
   const cluster = await openCluster();
   const startMs = cluster.machine.clock.monotonicMs();
   const holder = await cluster.begin();
@@ -97,7 +97,7 @@ test('NOWAIT fails at once, SKIP LOCKED passes the locked keys by', async () => 
   assert.equal(cluster.machine.clock.monotonicMs(), startMs);
 });
 
-test('a deadlock of two fails the request that closes the circle', async () => {
+test('a deadlock of two transactions fails the request that closes the cycle', async () => {
   const cluster = await openCluster();
   const first = await cluster.begin();
   const second = await cluster.begin();
@@ -110,7 +110,7 @@ test('a deadlock of two fails the request that closes the circle', async () => {
   assert.deepEqual((await cluster.world.settle(waiting)).locked, ['b']);
 });
 
-test('a deadlock of three is found when a waiter’s lock changes hands', async () => {
+test('a deadlock is detected after the awaited lock has passed to a new holder', async () => {
   const cluster = await openCluster();
   const [a, b, c] = [await cluster.begin(), await cluster.begin(), await cluster.begin()];
   await lock(cluster, a, ['x']);
@@ -125,7 +125,7 @@ test('a deadlock of three is found when a waiter’s lock changes hands', async 
   await cluster.world.settle(cWaits);
 });
 
-test('the oldest waiter goes first', async () => {
+test('a released lock is granted to the oldest waiting transaction', async () => {
   const cluster = await openCluster();
   const holder = await cluster.begin();
   await lock(cluster, holder, ['a']);
@@ -143,7 +143,7 @@ test('the oldest waiter goes first', async () => {
   assert.deepEqual(order, ['old', 'young']);
 });
 
-test('returnValues shows own writes, and keys that exist only', async () => {
+test('returnValues includes the writes of the transaction itself and omits missing keys', async () => {
   const cluster = await openCluster();
   await write(cluster, { a: '1', b: '1' });
   const txn = await cluster.begin();
@@ -182,7 +182,7 @@ test('an insert of an existing key fails at commit when it was not locked', asyn
   assert.equal(cluster.storage.state.locks, 0);
 });
 
-test('locks without writes leave no trace; locked keys of a writer are part of its commit', async () => {
+test('a lock-only transaction commits without a proposal; the locked keys of a writer cause write conflicts', async () => {
   const cluster = await openCluster();
   const before = cluster.regions[0]!.proposals;
   const reader = await cluster.begin();
@@ -198,7 +198,7 @@ test('locks without writes leave no trace; locked keys of a writer are part of i
   await assert.rejects(Promise.resolve(optimist.commit()), { kind: 'write-conflict', key: 'a' });
 });
 
-test('heart-beats keep a long transaction alive', async () => {
+test('heartbeats keep the locks of a long transaction alive', async () => {
   const cluster = await openCluster();
   const holder = await cluster.begin();
   await lock(cluster, holder, ['a']);
@@ -211,7 +211,7 @@ test('heart-beats keep a long transaction alive', async () => {
   await holder.commit();
 });
 
-test('a wait that ends after its transaction gives the lock back', async () => {
+test('a lock that is granted after its transaction has rolled back is released', async () => {
   const cluster = await openCluster();
   const holder = await cluster.begin();
   await lock(cluster, holder, ['a']);
@@ -262,7 +262,7 @@ test('a write conflict keeps the lock, so that the statement succeeds when it is
   ]);
 });
 
-test('who asks while a commit is on its way stands behind those who wait already', async () => {
+test('a lock request that arrives while the holder commits queues after the existing waiters', async () => {
   const cluster = await openCluster();
   const holder = await cluster.begin();
   await lock(cluster, holder, ['a']);
@@ -303,7 +303,7 @@ async function withLostLock(): Promise<{ cluster: Cluster; txn: Transaction }> {
   return { cluster, txn };
 }
 
-test('a lock that was lost is missed when the key is locked again and has changed meanwhile', async () => {
+test('relocking a key aborts the transaction if its lock was lost and the key has changed', async () => {
   const { cluster, txn } = await withLostLock();
   await write(cluster, { a: '2' });
   await assert.rejects(lock(cluster, txn, ['a'], { returnValues: true }), { kind: 'aborted' });
@@ -311,7 +311,7 @@ test('a lock that was lost is missed when the key is locked again and has change
   assert.equal(await read(cluster, 'a'), '2');
 });
 
-test('a lost lock is missed at the commit when nothing was locked again', async () => {
+test('a commit aborts if a lock was lost unnoticed and the key has changed', async () => {
   const { cluster, txn } = await withLostLock();
   await write(cluster, { a: '2' });
   await lock(cluster, txn, ['a']);
@@ -320,7 +320,7 @@ test('a lost lock is missed at the commit when nothing was locked again', async 
   assert.equal(await read(cluster, 'a'), '2');
 });
 
-test('a lock that was lost is taken again while nobody changed the key', async () => {
+test('a lost lock is reacquired if the key is unchanged', async () => {
   const { cluster, txn } = await withLostLock();
   const { values } = await lock(cluster, txn, ['a'], { returnValues: true });
   assert.equal(text(values.get(key('a'))), '1');

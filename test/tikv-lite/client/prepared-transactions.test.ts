@@ -21,7 +21,7 @@ async function prepare(transaction: Transaction): Promise<PreparedLocks> {
   return defined(recorded, 'the locks');
 }
 
-test('another client commits after a split, a merge, a leader transfer and crashes', async () => {
+test('another client commits a prepared transaction after a split, a merge, a leader transfer and crashes', async () => {
   const stores = await Stores.open({ seed: 1, stores: 3 });
   const { world } = stores;
   const [{ storage: first }, { storage: other }] = [stores.client(), stores.client()];
@@ -60,7 +60,7 @@ test('another client commits after a split, a merge, a leader transfer and crash
     assert.equal(await stores.read(other, name), value);
 });
 
-test('its locks never expire, and garbage collection passes them', async () => {
+test('the locks of a prepared transaction never expire and do not block GC', async () => {
   const cluster = await openCluster({ splits: ['m'] });
   const { world } = cluster;
   for (const value of ['1', '2']) await write(cluster, { a: value, q: value, z: value });
@@ -92,7 +92,7 @@ test('a rollback removes all locks of a large transaction, and rules out a commi
   assert.equal(await read(cluster, 'k4999'), undefined);
 });
 
-test('a scan passes many prepared transactions, and pushes the known ones concurrently', async () => {
+test('a scan reads past many prepared transactions, and pushes their min_commit_ts concurrently if known', async () => {
   const count = 1100;
   const cluster = await openCluster();
   const { world, storage } = cluster;
@@ -120,7 +120,7 @@ test('a scan passes many prepared transactions, and pushes the known ones concur
   assert.ok(most > 10, `${most} at once`);
 });
 
-test('a change feed that one prepared transaction holds up pushes the later ones too', async () => {
+test('a change feed blocked by one prepared transaction also pushes the min_commit_ts of later ones', async () => {
   const cluster = await openCluster();
   const started: Ts[] = [];
   for (const name of ['a', 'b', 'c']) {

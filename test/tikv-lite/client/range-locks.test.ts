@@ -158,7 +158,7 @@ test('leader transfers neither renew the locks of a vanished client nor expire t
   );
 });
 
-test('a deadlock of upgrades on two stores is found', async () => {
+test('a deadlock between lock upgrades on two stores is detected', async () => {
   const { stores, holder, settle, begin } = await open();
   await stores.moveLeader('a', 1);
   await stores.moveLeader('z', 2);

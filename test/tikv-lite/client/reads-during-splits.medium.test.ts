@@ -19,7 +19,7 @@ function at(share: number, times: readonly number[]): number {
   return times.toSorted((a, b) => a - b)[Math.floor(times.length * share)] ?? Number.NaN;
 }
 
-test('point reads stay fast while their region becomes four hundred', async () => {
+test('point reads stay fast while their region is split into 400', async () => {
   const stores = await Stores.open({ seed: 5, stores: 3 });
   const { world, cluster } = stores;
   const writer = stores.client();
@@ -64,7 +64,7 @@ test('point reads stay fast while their region becomes four hundred', async () =
   assert.ok(longest < 200, `one took ${longest.toFixed(1)} ms`);
 });
 
-test('a region that nobody uses is split sooner than one in use', async () => {
+test('a split into many regions finishes faster on an idle region than on a busy one', async () => {
   const tookMs = async (isInUse: boolean): Promise<number> => {
     const stores = await Stores.open({ seed: 5, stores: 3 });
     const { world, cluster } = stores;

@@ -59,14 +59,14 @@ function from(first: number, length: number): number[] {
   return Array.from({ length }, (_, i) => first + i);
 }
 
-test('a table that was counted once is known at each later time', async () => {
+test('the cached row count of a table follows later commits and is correct for each snapshot', async () => {
   const cluster = await countedCluster();
   const before = await snapshot(cluster);
   await change(cluster, [-1, 2, 4, 5, -9]);
   assert.deepEqual([known(before), known(await snapshot(cluster))], [3, 4]);
 });
 
-test('runs of new rows and large transactions are counted', async () => {
+test('the cached row count includes bulk inserts and large transactions', async () => {
   const cluster = await countedCluster();
   const transaction = await cluster.begin();
   for (const id of from(10, 3000)) transaction.insertUnlocked?.(record(id), bytes('row'));
@@ -78,7 +78,7 @@ test('runs of new rows and large transactions are counted', async () => {
   assert.equal(known(await snapshot(cluster)), 1010);
 });
 
-test('what is committed while somebody counts is not lost, however much it is', async () => {
+test('the cached row count includes all commits made while the table was being counted', async () => {
   const cluster = await openCluster();
   await change(cluster, [1, 2]);
   const tell = await beginCounting(cluster);
@@ -88,7 +88,7 @@ test('what is committed while somebody counts is not lost, however much it is', 
   assert.deepEqual([known(old), known(await snapshot(cluster))], [undefined, 202]);
 });
 
-test('a commit under way, own writes and a table in two regions are read', async () => {
+test('no cached row count is used with an in-flight commit, buffered writes, or a table in two regions', async () => {
   const cluster = await countedCluster();
   const transaction = await cluster.begin('optimistic');
   assert.equal(known(transaction), 3);
@@ -103,7 +103,7 @@ test('a commit under way, own writes and a table in two regions are read', async
   assert.equal(known(await snapshot(await countedCluster([record(2)]))), undefined);
 });
 
-test('a write that may have been applied unseen ends the count', async () => {
+test('a write with an unknown outcome invalidates the cached row count', async () => {
   const cluster = await countedCluster();
   cluster.regions[0]!.appliesFailed = true;
   cluster.regions[0]!.failures.push('stale-command');
@@ -113,7 +113,7 @@ test('a write that may have been applied unseen ends the count', async () => {
   assert.equal(known(await snapshot(cluster)), 4);
 });
 
-test('so does a range that is destroyed, if it meets the table', async () => {
+test('destroyRange invalidates the cached row count only if it overlaps the table', async () => {
   for (const [range, left] of [
     [tableRange(OTHER), 3],
     [tableRange(TABLE), undefined],
@@ -125,7 +125,7 @@ test('so does a range that is destroyed, if it meets the table', async () => {
   }
 });
 
-test('whatever is known is what a scan finds', async () => {
+test('a cached row count always equals the count of a scan under random operations', async () => {
   const ids = fc.array(fc.integer({ min: -12, max: 12 }), { minLength: 1, maxLength: 6 });
   const step = fc.oneof(ids, ids, fc.constantFrom('begin', 'tell', 'snapshot', 'ingest'));
   let answers = 0;

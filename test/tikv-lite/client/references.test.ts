@@ -46,7 +46,7 @@ async function open(mode: Transaction['mode'] = 'pessimistic') {
 }
 
 for (const mode of ['pessimistic', 'optimistic'] as const) {
-  test(`of a new child and the deletion of its parent, the later ${mode} commit fails`, async () => {
+  test(`if a child insert races with the deletion of its parent, the later ${mode} commit fails`, async () => {
     for (const childFirst of [true, false]) {
       const { settle, insertChild, deleteParent } = await open(mode);
       const both = [await settle(insertChild), await settle(deleteParent)];
@@ -60,7 +60,7 @@ for (const mode of ['pessimistic', 'optimistic'] as const) {
   });
 }
 
-test('if both commit at the same time, only the child succeeds', async () => {
+test('if a child insert and the deletion of its parent commit at the same time, only the insert succeeds', async () => {
   const { settle, insertChild, deleteParent } = await open();
   const both = [await settle(insertChild), await settle(deleteParent)];
   const results = await settle(() => Promise.allSettled(both.map(async (transaction) => transaction.commit())));
@@ -70,7 +70,7 @@ test('if both commit at the same time, only the child succeeds', async () => {
   );
 });
 
-test('a prepared transaction fails the other side, although reads bypass its locks', async () => {
+test('a prepared transaction fails a commit that conflicts on a foreign key, although reads bypass its locks', async () => {
   for (const childFirst of [true, false]) {
     const { settle, insertChild, deleteParent, prepare } = await open();
     const both = [await settle(insertChild), await settle(deleteParent)];
@@ -83,7 +83,7 @@ test('a prepared transaction fails the other side, although reads bypass its loc
   }
 });
 
-test('a transaction cannot be prepared after the other side has committed', async () => {
+test('a transaction cannot be prepared after one that conflicts on a foreign key has committed', async () => {
   const { settle, insertChild, deleteParent, prepare } = await open();
   const [child, deletion] = [await settle(insertChild), await settle(deleteParent)];
   await settle(() => deletion.commit());
@@ -93,7 +93,7 @@ test('a transaction cannot be prepared after the other side has committed', asyn
   );
 });
 
-test('a child commits beside a prewritten update of its parent', async () => {
+test('a child insert commits while an update of its parent is prewritten', async () => {
   const { settle, begin, lock, insertChild, prepare } = await open();
   const [child, update] = [await settle(insertChild), await settle(begin)];
   await settle(() => lock(update));
@@ -102,7 +102,7 @@ test('a child commits beside a prewritten update of its parent', async () => {
   assert.ok((await settle(() => child.commit())).commitTs > child.startTs);
 });
 
-test('a lock on the parent that was taken after its deletion does not replace the check', async () => {
+test('locking a parent row after its deletion does not bypass the foreign key check', async () => {
   const { storage, settle, insertChild, deleteParent } = await open();
   const [child, deletion] = [await settle(insertChild), await settle(deleteParent)];
   await settle(() => deletion.commit());

@@ -50,7 +50,7 @@ function start() {
   return { world, env, asked, pd: pd as unknown as PdClient };
 }
 
-test('who waits for the answer to another question asks his own right after it', async () => {
+test('a region lookup that waited for another lookup sends its own PD request without a backoff', async () => {
   const { world, env, asked, pd } = start();
   const cache = new RegionCache({ ...env, pd, stores: {} as StoreClient });
   const beganMs = world.queue.nowMs;
@@ -64,7 +64,7 @@ test('who waits for the answer to another question asks his own right after it',
   assert.ok(world.queue.nowMs - beganMs <= 8 * ANSWER_MS + 1, `${world.queue.nowMs - beganMs} ms`);
 });
 
-test('a split into many regions asks once what is there, and goes on until it is complete', async () => {
+test('a split at many keys scans the existing regions once and repeats until all keys are split', async () => {
   const { world, asked, pd } = start();
   const keys = Array.from({ length: 800 }, (_, i) => (i < 500 ? keyAt(i + 1) : (`${keyAt(i + 1)}-` as Key)));
   const { newRegions, regionIds } = await world.settle(clusterViewOf(pd).split(keys));

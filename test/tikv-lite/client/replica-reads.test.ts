@@ -62,7 +62,7 @@ const expectations: readonly { readonly replicaRead: ReplicaRead; readonly asked
 ];
 
 for (const { replicaRead, asked } of expectations) {
-  test(`${replicaRead}: fresh reads by stores ${asked.join()}`, async () => {
+  test(`${replicaRead}: reads return the latest commits and go only to stores ${asked.join()}`, async () => {
     const { stores, client, all } = await filled(51, false);
     const { storage } = client;
     for (let round = 2; round < 8; round++) {
@@ -78,7 +78,7 @@ for (const { replicaRead, asked } of expectations) {
   });
 }
 
-test('a follower that does not answer is replaced by the leader', async () => {
+test('a follower read falls back to the leader if the follower does not respond', async () => {
   const { stores, client, all } = await filled(52);
   stores.crash(3 as StoreId);
   stores.crash(2 as StoreId);
@@ -88,7 +88,7 @@ test('a follower that does not answer is replaced by the leader', async () => {
   assert.deepEqual(await everything(stores, client.storage.snapshot(now, reads)), all);
 });
 
-test('a transaction reads followers and its own writes; another one that committed before is seen', async () => {
+test('a transaction with follower reads sees its own writes and earlier commits', async () => {
   const { stores, client } = await filled(53);
   const { storage } = client;
   await stores.write(storage, { b: 'seen' });
@@ -108,7 +108,7 @@ test('a transaction reads followers and its own writes; another one that committ
   assert.equal(await stores.read(storage, 'a'), 'own');
 });
 
-test('stale reads: any replica once its time has come, the leader until then', async () => {
+test('a stale read uses the leader until the safe ts reaches its timestamp, and then any replica', async () => {
   const { stores, client, all } = await filled(54);
   const { storage } = client;
   const past: Ts = await stores.now(storage);
@@ -127,7 +127,7 @@ test('stale reads: any replica once its time has come, the leader until then', a
   assert.deepEqual(await everything(stores, storage.snapshot(past, reads)), all, 'followers need no leader');
 });
 
-test('a replica that has not heard of a split yet does not mislead its client', async () => {
+test('follower reads stay correct when a replica has not yet applied a split', async () => {
   const { stores, client, all } = await filled(55);
   const { storage } = client;
   stores.cluster.loses = ({ to, message }) => to.storeId === 3 && message?.type === 'MsgApp';

@@ -6,7 +6,7 @@ import type { Checkpoint } from '../../../tikv-lite/client/storage.ts';
 import { fc } from '../../support/fast-check.ts';
 import { bytes, key, openCluster, read, text, write } from './cluster.ts';
 
-test('rolling back to a mark undoes the writes after it and keeps the others', async () => {
+test('rolling back to a savepoint undoes later writes and keeps earlier ones', async () => {
   const cluster = await openCluster();
   await write(cluster, { a: '0' });
   const txn = await cluster.begin('optimistic');
@@ -25,7 +25,7 @@ test('rolling back to a mark undoes the writes after it and keeps the others', a
   assert.deepEqual([await read(cluster, 'a'), await read(cluster, 'b')], ['1', undefined]);
 });
 
-test('inserted and deleted again leaves nothing; deleted and inserted again replaces', async () => {
+test('in one transaction, insert then delete leaves no row, and delete then insert replaces the row', async () => {
   const cluster = await openCluster();
   await write(cluster, { b: '0' });
   const txn = await cluster.begin('optimistic');
@@ -37,7 +37,7 @@ test('inserted and deleted again leaves nothing; deleted and inserted again repl
   assert.deepEqual([await read(cluster, 'a'), await read(cluster, 'b')], [undefined, '1']);
 });
 
-test('a buffer that is full refuses more', async () => {
+test('a write that exceeds the transaction buffer limit fails with too-large', async () => {
   const cluster = await openCluster();
   const txn = await cluster.begin('optimistic', 1000);
   txn.put(key('a'), bytes('x'.repeat(500)));
@@ -46,7 +46,7 @@ test('a buffer that is full refuses more', async () => {
   assert.equal(await read(cluster, 'b'), undefined);
 });
 
-test('a key written by statement after statement costs its newest value, unless a savepoint needs the others', () => {
+test('a repeatedly written key uses memory only for its newest value, unless savepoints need older ones', () => {
   const buffer = new Membuffer(10_000);
   const write = () => buffer.write(key('a'), bytes('x'.repeat(100)), undefined, false);
   for (let statement = 0; statement < 1000; statement++) {
@@ -72,7 +72,7 @@ type Step =
   | { readonly kind: 'back'; readonly to: number };
 
 for (const largeWrites of [undefined, 2])
-  test(`marks and writes in any order behave like copies of a map (large from ${largeWrites})`, () => {
+  test(`random writes, savepoints and rollbacks match a model map (packed from ${largeWrites} writes)`, () => {
     const step: fc.Arbitrary<Step> = fc.oneof(
       {
         weight: 6,

@@ -6,7 +6,7 @@ import { keyOf } from '../../../base/index.ts';
 import { bytes } from './cluster.ts';
 import { Stores } from './stores.ts';
 
-test('who shares keys has the last word when its prewrite comes last, however early it began', async () => {
+test('a writer that shares index keys with a backfill wins if it prewrites last, although it began earlier', async () => {
   const stores = await Stores.open({ seed: 1, stores: 3 });
   await stores.split('m');
   const { world } = stores;

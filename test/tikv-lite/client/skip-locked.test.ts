@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { key } from './cluster.ts';
 import { Stores } from './stores.ts';
 
-test('SKIP LOCKED passes held and changed keys without asking for their transactions', async () => {
+test('SKIP LOCKED skips locked and changed keys without calling checkTxnStatus', async () => {
   const stores = await Stores.open({ seed: 1, stores: 1 });
   const { storage, wire } = stores.client();
   await stores.write(storage, { a: 'old', b: 'old', c: 'old' });

@@ -12,7 +12,7 @@ const CLIENTS = 40;
 const ROUNDS = 2;
 const VALUE = 'x'.repeat(8192);
 
-test('transactions wait out overloaded stores, none is lost and none fails', async () => {
+test('transactions back off while stores are overloaded, and none fails or is lost', async () => {
   const stores = await Stores.open({ seed: 21, stores: 3, maxProposalBytes: 1 << 16 });
   await stores.split('k');
   for (const { machine } of stores.cluster.nodes) machine.disk.slowdown = 200;

@@ -24,7 +24,7 @@ test('a committed write is read by later snapshots and not by earlier ones', asy
   assert.equal(cluster.storage.state.locks, 0);
 });
 
-test('a lost update is refused: the second writer of what both read fails', async () => {
+test('if two transactions read and write the same key, the second commit fails', async () => {
   const cluster = await openCluster();
   await write(cluster, { a: '1' });
   const first = await cluster.begin('optimistic');
@@ -37,7 +37,7 @@ test('a lost update is refused: the second writer of what both read fails', asyn
   assert.equal(await read(cluster, 'a'), '2');
 });
 
-test('write skew is allowed, as snapshot isolation has it', async () => {
+test('snapshot isolation allows write skew', async () => {
   const cluster = await openCluster();
   await write(cluster, { a: '1', b: '1' });
   const first = await cluster.begin('optimistic');
@@ -51,7 +51,7 @@ test('write skew is allowed, as snapshot isolation has it', async () => {
   assert.deepEqual([await read(cluster, 'a'), await read(cluster, 'b')], ['0', '0']);
 });
 
-test('a locked read materialises the conflict of a write skew', async () => {
+test('a locking read turns write skew into a conflict', async () => {
   const cluster = await openCluster();
   await write(cluster, { a: '1', b: '1' });
   const first = await cluster.begin('optimistic');
@@ -108,7 +108,7 @@ test('a scanner that is open does not see writes made meanwhile', async () => {
   );
 });
 
-test('reads answer without a promise when nothing is in the way', async () => {
+test('reads of unlocked keys in memory return synchronously', async () => {
   const cluster = await openCluster();
   await write(cluster, { a: '1' });
   const snapshot = cluster.storage.snapshot(await cluster.now());

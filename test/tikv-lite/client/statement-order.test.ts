@@ -14,7 +14,7 @@ const order = MAX_STATEMENT_ORDER;
 const startTs = 7n as Ts;
 const value = bytes('x');
 
-test('48 bits fit everywhere', async () => {
+test('a 48-bit statement order round-trips through the write buffer, the wire, locks and versions', async () => {
   const packed = new PackedWrites(undefined, 1024);
   packed.write(key('a'), value, order, false);
   assert.equal(packed.get(key('a'))?.order, order);
@@ -26,7 +26,7 @@ test('48 bits fit everywhere', async () => {
   assert.equal(orderOf(encodeVersion({ kind: 'put', startTs, commitTs: startTs, value, order })), order);
 });
 
-test('statements beyond the last number go on in the last one', async () => {
+test('the statement number stops at its maximum, and advances only after a write', async () => {
   const last = nextStatement(order - 2 ** 28);
   assert.equal(statementOf(last), 2 ** 20 - 1);
   assert.equal(nextStatement(last + 5), last + 5);

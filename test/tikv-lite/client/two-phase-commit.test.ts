@@ -44,7 +44,7 @@ for (const mode of ['pessimistic', 'optimistic'] as const) {
   });
 }
 
-test('the locks of a pessimistic transaction stay alive during a commit that takes longer than they live', async () => {
+test('the locks of a pessimistic transaction stay alive during a commit that takes longer than their TTL', async () => {
   const cluster = await openCluster({ splits: ['m'] });
   const { committed } = await commitHalfWay(cluster, 'pessimistic');
   await cluster.world.run(90_000);
@@ -65,7 +65,7 @@ test('a value that is too large fails the commit and leaves no lock', async () =
   assert.equal(cluster.storage.state.locks, 0);
 });
 
-test('an insertion that was taken back in many regions leaves nothing to commit', async () => {
+test('a transaction that inserts and deletes many keys in two regions commits without leaving locks', async () => {
   const cluster = await openCluster({ splits: ['m'] });
   const txn = await cluster.begin('optimistic');
   for (const region of ['a', 'n']) {
@@ -78,7 +78,7 @@ test('an insertion that was taken back in many regions leaves nothing to commit'
   assert.equal(cluster.storage.state.locks, 0);
 });
 
-test('a one-phase commit whose answer was lost is not told as failed when no timestamp is to be had', async () => {
+test('a one-phase commit whose reply was lost succeeds although PD has become unavailable', async () => {
   const cluster = await openCluster();
   const { regions, oracle, machine } = cluster;
   const { clock, timers } = machine;

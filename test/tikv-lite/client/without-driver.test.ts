@@ -7,7 +7,7 @@ import { openClusterStorage } from '../../../tikv-lite/index.ts';
 import type { StoreClient } from '../../../tikv-lite/txn/kv-service.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
 
-test('a look-up that nobody waits for may fail', async () => {
+test('a failed region lookup that is never awaited causes no unhandled rejection', async () => {
   const world = new SimulatedWorld(1);
   const { clock, timers, random } = world.machine('gateway');
   const away = (): Promise<never> => Promise.reject(new PdError('unavailable', 'nobody there'));
@@ -21,7 +21,7 @@ test('a look-up that nobody waits for may fail', async () => {
   await awaited;
 });
 
-test('a transaction waits for the safe point as it does for its timestamp', async () => {
+test('getting the first timestamp retries until PD returns the GC safe point', async () => {
   const world = new SimulatedWorld(2);
   const { clock, timers, random } = world.machine('gateway');
   let refusals = 3;

@@ -40,7 +40,7 @@ const request: CoprocessorRequest = {
   pageRows: 100_000,
 };
 
-test("the bytes of rows are counted where they lie in LevelDB's log in falling order", async () => {
+test('examined rows and bytes are exact for rows written to the LevelDB WAL in descending key order', async () => {
   const directory = await temporaryDirectory();
   const { timers, disk } = realEnv;
   const engine = await openLevelEngine({ directory: join(directory.path, 'db'), timers, disk });

@@ -111,7 +111,7 @@ function* argumentLists(): Generator<Expression[]> {
   }
 }
 
-test('every mapped function comes back as it went', () => {
+test('every function that can be pushed down keeps its type and results through protobuf encoding', () => {
   const unreached: string[] = [];
   for (const name of mappedFunctions()) {
     let count = 0;
@@ -132,7 +132,7 @@ test('every mapped function comes back as it went', () => {
   assert.deepEqual(unreached, []);
 });
 
-test('what does not exist is refused', () => {
+test('decoding rejects an unknown signature, a missing argument and an unknown column', () => {
   const call = expressionToProto(resolveFunction('abs', [columns[0]!], options), {
     column: (index) => index,
     parameter: () => null,

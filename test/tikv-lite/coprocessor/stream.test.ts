@@ -101,7 +101,7 @@ test('rows that were read from the cache come in the order of a scan, also over 
   }
 });
 
-test('partial counts add up; regions without rows answer nothing', async () => {
+test('partial counts add up to the total, and an empty range returns no rows', async () => {
   const cluster = await openFilled();
   const counts = await rowsOf(cluster, selecting([COUNT]));
   assert.equal(
@@ -111,7 +111,7 @@ test('partial counts add up; regions without rows answer nothing', async () => {
   assert.deepEqual(await rowsOf(cluster, selecting([COUNT], false, [{ start: keyAt(ROWS), end: undefined }])), []);
 });
 
-test('locks of a crashed commit are settled on the way', async () => {
+test('a coprocessor scan resolves the locks of a crashed commit and sees all of it or none', async () => {
   const cluster = await openFilled();
   const txn = await cluster.begin('optimistic');
   for (let row = 400; row < 1000; row++) txn.delete(keyAt(row));

@@ -18,7 +18,7 @@ for (const [seed, isTight, transfers] of [
   [2, true, 80],
 ] as const) {
   const memory = isTight ? ', with next to no memory' : '';
-  test(`nothing is missing and nothing comes twice while regions, leaders and connections change${memory}`, async () => {
+  test(`each change is delivered exactly once while regions, leaders and connections change${memory}`, async () => {
     const feeds = isTight ? { recentBytes: 2000, waitingBytes: 1200 } : {};
     const stores = await Stores.open({ seed, stores: 3, feeds });
     const { world } = stores;

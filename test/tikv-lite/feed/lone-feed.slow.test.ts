@@ -17,7 +17,7 @@ async function reachNow(host: LoneHost, { subscription }: Folding): Promise<Ts> 
   return now;
 }
 
-test('what is committed is told once, with what was there before', async () => {
+test('each committed change is delivered once, with its old value', async () => {
   const host = await hostWith(1);
   const folding = new Folding(host.lone.feed);
   await host.write({ row1: 'a', row2: 'b' });
@@ -29,7 +29,7 @@ test('what is committed is told once, with what was there before', async () => {
   await host.close();
 });
 
-test('it is told soon, and nobody has to ask', async () => {
+test('a commit is delivered and resolved within 50 ms without polling', async () => {
   const host = await hostWith(2);
   const folding = new Folding(host.lone.feed);
   await reachNow(host, folding);
@@ -41,7 +41,7 @@ test('it is told soon, and nobody has to ask', async () => {
   await host.close();
 });
 
-test('a subscription begins after a timestamp, also one from before a restart', async () => {
+test('a subscription delivers the changes after its start timestamp, even one from before a restart', async () => {
   const host = await hostWith(3);
   await host.write({ row1: 'a', row2: 'b' });
   await host.write({ row1: 'c' });
@@ -67,7 +67,7 @@ test('a subscription begins after a timestamp, also one from before a restart', 
 });
 
 for (const end of ['close', 'crash'] as const) {
-  test(`after a ${end} nothing is scanned for those who were up to date`, async () => {
+  test(`after a ${end}, a subscriber that was up to date resumes without an incremental scan`, async () => {
     const host = await hostWith(6);
     await host.write({ row1: 'a', row2: 'b' });
     const middle = await host.storage.currentTs();
@@ -85,7 +85,7 @@ for (const end of ['close', 'crash'] as const) {
   });
 }
 
-test('nor for those who lack a few small writes in front of the last checkpoint', async () => {
+test('a subscriber that missed a few small writes before the last checkpoint resumes without a scan', async () => {
   const host = await hostWith(7);
   for (let i = 0; i < 3; i++) await host.write({ other: 'x'.repeat(3 << 20) });
   const middle = await host.storage.currentTs();
@@ -100,7 +100,7 @@ test('nor for those who lack a few small writes in front of the last checkpoint'
   await host.close();
 });
 
-test('a checkpoint that never comes to stand hides nothing that the one before kept', async () => {
+test('a crash during a checkpoint loses no change that the previous checkpoint retained', async () => {
   const host = await hostWith(8);
   const before = await host.storage.currentTs();
   await host.write({ row1: 'a' });
@@ -117,7 +117,7 @@ test('a checkpoint that never comes to stand hides nothing that the one before k
   await host.close();
 });
 
-test('old values of long values are found in the history', async () => {
+test('a change to a 5 MiB value is delivered with its old value', async () => {
   const host = await hostWith(4);
   const folding = new Folding(host.lone.feed);
   await host.write({ row1: 'a'.repeat(5 << 20) });
@@ -133,7 +133,7 @@ test('old values of long values are found in the history', async () => {
   await host.close();
 });
 
-test('locks, rollbacks and what was not committed are nobody’s changes', async () => {
+test('locks, rollbacks and uncommitted writes produce no change events', async () => {
   const host = await hostWith(5);
   await host.write({ row1: 'a', row2: 'b' });
   const folding = new Folding(host.lone.feed, await host.storage.currentTs());
@@ -152,7 +152,7 @@ test('locks, rollbacks and what was not committed are nobody’s changes', async
 });
 
 for (const seed of [11, 12, 13]) {
-  test(`at every resolved timestamp the changes make up the contents, seed ${seed}`, async () => {
+  test(`at every resolved ts, the delivered changes reproduce the stored data, seed ${seed}`, async () => {
     const host = new LoneHost(seed);
     await host.open({ splitBytes: 10_000, secondsPerSizeCheck: 1 });
     const random = new SeededRandom(seed);
@@ -186,7 +186,7 @@ for (const seed of [11, 12, 13]) {
   });
 }
 
-test('a transaction that takes long to commit holds nobody else up, and one that died is cleared away', async () => {
+test('a slow commit does not block the resolved ts, and the locks of a dead transaction are resolved', async () => {
   const host = await hostWith(7);
   const folding = new Folding(host.lone.feed);
   const startTs = await host.storage.currentTs();
@@ -286,7 +286,7 @@ class LargeTransaction {
   }
 }
 
-test('a large transaction is told once its primary is committed, long before its last key is', async () => {
+test('a large transaction is delivered once its primary is committed, before its secondaries are', async () => {
   const host = await hostWith(8);
   const files = host.temporaryFiles();
   await host.write({ row1: 'a', row2: 'b', row3: 'c' });
@@ -320,7 +320,7 @@ test('a large transaction is told once its primary is committed, long before its
   await host.close();
 });
 
-test('nothing is told, and nothing is left, of a large transaction that came to nothing', async () => {
+test('a large transaction that rolls back delivers no changes and leaves no temporary file', async () => {
   const host = await hostWith(9);
   const files = host.temporaryFiles();
   const folding = new Folding(host.lone.feed, NO_TS, 'row', files);

@@ -7,7 +7,7 @@ import { firstRegionAlone } from '../../../tikv-lite/raftstore/open-store.ts';
 
 const REGION = 2 as RegionId;
 
-test('a timestamp that was asked for before a snapshot came says nothing of what it brought', () => {
+test('after a Raft snapshot, recent writes count as complete only from a timestamp requested after it', () => {
   const recent = new RecentWrites();
   recent.restore({ wholeAbove: NO_TS, entries: [] });
   recent.asking();
@@ -20,7 +20,7 @@ test('a timestamp that was asked for before a snapshot came says nothing of what
   assert.deepEqual(recent.since(REGION, 20n as Ts), []);
 });
 
-test('what was kept while a snapshot was applied does not count once it is', () => {
+test('a checkpoint taken while a Raft snapshot is applied has a different name from one taken afterwards', () => {
   const replica = { region: firstRegionAlone(1 as StoreId), peerId: 3 as PeerId, index: 90, term: 7 };
   assert.notEqual(
     nameOfCheckpoint([{ ...replica, state: 'applying' }]),

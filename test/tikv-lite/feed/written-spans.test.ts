@@ -37,14 +37,14 @@ function scanned(recent: RecentWrites, after: number, withoutIndexes = true) {
   return recent.rangesFor({ regionId: REGION, range: EVERYTHING, after: BigInt(after) as Ts, withoutIndexes });
 }
 
-test('after a crash in a load only the end of the table is scanned, but for those who follow indexes', () => {
+test('after a crash in a bulk load, only the end of the table is rescanned, unless indexes are subscribed', () => {
   const recent = restored();
   for (let id = 0; id < 100; id++) commit(recent, [row(1, id)], 100 + id);
   assert.deepEqual(scanned(restarted(recent), 197), [{ start: row(1, 96), end: row(1, 100) }]);
   assert.deepEqual(scanned(recent, 197, false), [EVERYTHING]);
 });
 
-test('every row that is newer lies in one of the ranges, over restarts and more tables than are remembered', () => {
+test('the ranges to rescan cover every newer row, across restarts and with more tables than are tracked', () => {
   const step = fc.record({
     tables: fc.constantFrom(1, 3, 600),
     first: fc.nat(5),
@@ -71,7 +71,7 @@ test('every row that is newer lies in one of the ranges, over restarts and more 
   );
 });
 
-test('what a snapshot has brought may lie anywhere, also when the entries of that time are gone', () => {
+test('after a Raft snapshot, an older subscriber rescans the whole region, also after a restart', () => {
   const recent = restored();
   recent.replaced(REGION);
   for (const ts of [20, 40]) {
@@ -82,14 +82,14 @@ test('what a snapshot has brought may lie anywhere, also when the entries of tha
   }
 });
 
-test('a record without a summary tells nothing of where its writes lie, and is the beginning of one that has it', () => {
+test('a record without a summary of written ranges forces a full scan, and is a prefix of the newer format', () => {
   const without = Buffer.from('0101016308000000000000003200', 'hex');
   const all = decodePersistedWrites(without);
   assert.deepEqual(scanned(restored(all[0]), 49), [EVERYTHING]);
   assert.deepEqual(Buffer.from(encodePersistedWrites(all).subarray(0, without.length)), without);
 });
 
-test('a follower that is behind a checkpoint hears of its rows after a crash', async () => {
+test('a subscriber that lags behind the checkpoint gets its changes from one scan after a crash', async () => {
   const host = new LoneHost(1);
   await host.open();
   await host.write({ a: 'old', b: 'old' });

@@ -84,7 +84,7 @@ export function engineConformance(name: string, open: () => Promise<EngineUnderT
     });
     after(() => subject.dispose());
 
-    it('takes a run like its puts, in its place among the other operations', async () => {
+    it('applies a sorted batch like individual puts, in order with the other operations', async () => {
       const keys = Array.from({ length: 200 }, (_, i) => keyOf('k'.repeat(i + 1)));
       const run = runOfPairs(keys.map((key) => ({ key: keyOf(`r${key}`), value: Buffer.from(String(key.length)) })));
       const expected = keys.slice(1).map((key) => `r${key}=${key.length}`);
@@ -106,7 +106,7 @@ export function engineConformance(name: string, open: () => Promise<EngineUnderT
       await clear(engine);
     });
 
-    it('keeps the order of writes that nobody waited for', async () => {
+    it('applies writes in call order when they are not awaited', async () => {
       const writes: Promise<void>[] = [];
       for (let i = 0; i < 500; i++) {
         writes.push(
@@ -121,7 +121,7 @@ export function engineConformance(name: string, open: () => Promise<EngineUnderT
       await clear(engine);
     });
 
-    it('scans as of the call', async () => {
+    it('hides writes from a scan that started before them', async () => {
       await engine.write([put(keyOf('a'), 'old'), put(keyOf('b'), 'old')], { sync: false });
       const page = engine.scan({ start: keyOf('a') }, 10, false);
       await engine.write([put(keyOf('b'), 'new'), put(keyOf('c'), 'new')], { sync: false });
@@ -129,7 +129,7 @@ export function engineConformance(name: string, open: () => Promise<EngineUnderT
       await clear(engine);
     });
 
-    it('keeps a snapshot while writes go on', async () => {
+    it('keeps a snapshot unchanged by later writes', async () => {
       await engine.write([put(keyOf('a'), '1'), put(keyOf('b'), '1')], { sync: false });
       const snapshot = engine.snapshot();
       await engine.write([put(keyOf('a'), '2'), remove(keyOf('b')), put(keyOf('c'), '2')], { sync: true });
@@ -140,7 +140,7 @@ export function engineConformance(name: string, open: () => Promise<EngineUnderT
       await clear(engine);
     });
 
-    it('fills pages across hidden and deleted keys', async () => {
+    it('returns full pages across overwritten and deleted keys', async () => {
       const base: WriteOperation[] = [];
       for (let i = 0; i < 2000; i++) base.push(put(keyOf(`k${String(i).padStart(5, '0')}`), 'base'));
       await engine.write(base, { sync: true });
@@ -161,7 +161,7 @@ export function engineConformance(name: string, open: () => Promise<EngineUnderT
       await clear(engine);
     });
 
-    it('answers like a sorted map', async () => {
+    it('matches a sorted map under random operations', async () => {
       const property = fc.asyncProperty(fc.array(anyStep, { maxLength: 30 }), async (steps) => {
         const model = new Map<Key, string>();
         await clear(engine);
@@ -195,7 +195,7 @@ export function engineConformance(name: string, open: () => Promise<EngineUnderT
       await fc.assert(property, { numRuns: 60 });
     });
 
-    it('keeps everything over an orderly restart', async () => {
+    it('keeps all writes across a clean restart', async () => {
       const big: WriteOperation[] = [];
       for (let i = 0; i < 300; i++) big.push(put(keyOf(`r${i}`), `${i}`));
       const written = engine.write(big, { sync: false });

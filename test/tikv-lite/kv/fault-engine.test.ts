@@ -17,7 +17,7 @@ engineConformance('FaultEngine without faults', () => {
   });
 });
 
-test('reads go on while writes are refused, and recovery writes what waited', async () => {
+test('a failed engine serves reads and rejects writes, and recovery persists the pending writes', async () => {
   const inner = new CrashableEngine();
   const engine = new FaultEngine(inner);
   const isFull = (error: unknown): boolean => error instanceof DiskError && error.code === 'ENOSPC';

@@ -15,7 +15,7 @@ function runOf(keys: readonly string[], text = (key: string) => key): SortedBatc
   return runOfPairs(keys.map((key) => ({ key: key as Key, value: Buffer.from(text(key)) })));
 }
 
-test('keys that do not rise are no run', () => {
+test('a sorted batch rejects keys that are not strictly ascending', () => {
   const keys = fc.array(
     fc.string({ unit: fc.constantFrom('a', '\xff', 'aaaa'), maxLength: 4 }).map((key) => `d${key}`),
     {
@@ -38,13 +38,13 @@ test('keys that do not rise are no run', () => {
   );
 });
 
-test('the log has a run as its puts', () => {
+test('a sorted batch has the same Raft log encoding as its individual puts', () => {
   const run = runOf(Array.from({ length: 200 }, (_, i) => keyAt(i) + '\xe9'.repeat(i)));
   const [before, behind] = [put(keyAt(900), 'one'), remove(keyAt(901))];
   assert.deepEqual(encodeWrite(7, [before, run, behind]), encodeWrite(7, [before, ...run.puts(), behind]));
 });
 
-test('scans do not jump over a run', () => {
+test('a sorted batch written into a cached tombstone range is not skipped by scans', () => {
   const stretches = new TombstoneRanges();
   const range = { start: keyAt(10), end: keyAt(20) };
   stretches.survey(range, false).end({ edge: range.end, since: NO_TS, pairs: 100 });
@@ -52,7 +52,7 @@ test('scans do not jump over a run', () => {
   assert.equal(stretches.beyond(range, NO_TS, false).start, keyAt(15));
 });
 
-test('a scan that began before a run does not tell the cache that nothing is there', async () => {
+test('a scan that began before a sorted batch was written does not cache the range as empty', async () => {
   const inner = new MemoryEngine();
   const scan = inner.scan.bind(inner);
   Object.assign(inner, { scan: (...asked: Parameters<typeof scan>) => Promise.resolve(scan(...asked)) });
@@ -62,7 +62,7 @@ test('a scan that began before a run does not tell the cache that nothing is the
   assert.equal((await engine.scan(range, 9, false)).length, 1);
 });
 
-test('the cache answers like the engine below, wherever runs fall and however long their pairs are', async () => {
+test('the cache matches the underlying engine after sorted batches of any position and pair size', async () => {
   const step = fc.record({
     first: fc.nat(3000),
     count: fc.constantFrom(1, 20, 500),
@@ -95,7 +95,7 @@ test('the cache answers like the engine below, wherever runs fall and however lo
   );
 });
 
-test('the cache finds the keys of a run, and no others, where one key is the beginning of the next', async () => {
+test('the cache finds exactly the keys of a sorted batch when keys are prefixes of each other', async () => {
   const key = fc.string({ unit: fc.constantFrom('\0', '\x01', '\xff', 'a'.repeat(23)), maxLength: 7 });
   await fc.assert(
     fc.asyncProperty(fc.uniqueArray(key, { minLength: 2, maxLength: 600, size: 'max' }), async (tails) => {

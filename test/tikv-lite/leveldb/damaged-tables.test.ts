@@ -45,7 +45,7 @@ async function changeByte(path: string): Promise<void> {
   await writeFile(path, table);
 }
 
-test('a changed byte is found wherever it is', async (context) => {
+test('SSTable verification detects a changed byte throughout the file, and a truncated file', async (context) => {
   const table = await readFile(await firstTable(await fill(context)));
   assert.equal(await lookAt(table), undefined);
   // All but the padding in front of the last eight bytes.
@@ -58,7 +58,7 @@ test('a changed byte is found wherever it is', async (context) => {
   assert.notEqual(await lookAt(new Uint8Array(0)), undefined);
 });
 
-test('a damaged table is refused at the start, by name', async (context) => {
+test('opening the engine fails with the file name if an SSTable is damaged', async (context) => {
   const directory = await fill(context);
   const path = await firstTable(directory);
   await changeByte(path);
@@ -66,7 +66,7 @@ test('a damaged table is refused at the start, by name', async (context) => {
   await assert.rejects(openLevelEngine({ directory, disk, timers }), isNamed);
 });
 
-test('one that is damaged later is found while the engine runs', async (context) => {
+test('an SSTable that is damaged while the engine runs is reported, and writes are then rejected', async (context) => {
   const directory = await fill(context);
   const path = await firstTable(directory);
   let engine: Awaited<ReturnType<typeof openLevelEngine>> | undefined;

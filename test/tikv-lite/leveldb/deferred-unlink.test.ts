@@ -52,7 +52,7 @@ class Directory {
   }
 }
 
-test('tables and logs are held while much is written, and let go once they are removed or all is quiet', async () => {
+test('SSTables and WAL files are kept open during heavy writes, and closed once unlinked or idle', async () => {
   const directory = new Directory();
   for (const name of ['000003.log', '000004.ldb', 'MANIFEST-000002', 'LOG']) await directory.grow(name, 10);
   directory.care.written(3 * MB);
@@ -68,7 +68,7 @@ test('tables and logs are held while much is written, and let go once they are r
   assert.equal(directory.open.size, 0);
 });
 
-test('of many files the newest are held, until it is told to sleep', async () => {
+test('only the newest 128 files are kept open, and sleep() closes them', async () => {
   const directory = new Directory();
   for (let number = 999_900; number < 1_000_100; number++) await directory.grow(`${number}.ldb`, 1);
   directory.care.wake();
@@ -80,7 +80,7 @@ test('of many files the newest are held, until it is told to sleep', async () =>
   assert.equal(directory.open.size, 0);
 });
 
-test('a table is synced as it grows, a log never, and a sync that fails is told', async () => {
+test('a growing SSTable is synced incrementally, a WAL file is not, and a failed sync is reported', async () => {
   const directory = new Directory();
   await directory.grow('000005.log', 2 * MB);
   directory.care.wake();

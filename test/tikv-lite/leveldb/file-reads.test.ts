@@ -116,7 +116,7 @@ test('a full cache holds more blocks of small entries than would fit into it dec
   assert.equal((await readsOf(readAll)).length, 0);
 });
 
-test('small neighbours of a large value do not read it again', async (t) => {
+test('reading the small neighbors of a large value does not read that value again', async (t) => {
   const { engine, readsOf } = await flushedRows(t, 0);
   await engine.write([put(rowKey(0), 'small'), put(rowKey(1), 'large'.repeat(200_000))], UNSYNCED);
   await engine.flush();

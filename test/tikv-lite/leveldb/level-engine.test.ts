@@ -35,7 +35,7 @@ for (const [name, sizes] of Object.entries(SIZES))
     };
   });
 
-test('a directory is open once', async () => {
+test('opening a directory that is already open fails with ELOCKED', async () => {
   const directory = await temporaryDirectory();
   const options = { directory: join(directory.path, 'db'), timers: realEnv.timers, disk: realEnv.disk };
   const engine = await openLevelEngine(options);
@@ -59,7 +59,7 @@ test('writes after close are refused', async () => {
 /** Directories of these names keep LevelDB from writing its next tables. */
 const nextTables = Array.from({ length: 20 }, (_, i) => `${String(i + 4).padStart(6, '0')}.ldb`);
 
-test('a disk that fails: reads go on, writes are refused, and reopening brings everything back', async () => {
+test('after a disk failure, reads continue and writes are rejected, and recovery loses no data', async () => {
   const directory = await temporaryDirectory();
   const path = join(directory.path, 'db');
   const engine = await openLevelEngine({ directory: path, timers: realEnv.timers, disk: realEnv.disk });
@@ -82,7 +82,7 @@ test('a disk that fails: reads go on, writes are refused, and reopening brings e
   await directory.remove();
 });
 
-test('the space of many deleted keys comes back without further writes', async () => {
+test('the disk space of many deleted keys is reclaimed without further writes', async () => {
   const directory = await temporaryDirectory();
   const path = join(directory.path, 'db');
   const delays: (() => void)[] = [];
@@ -115,7 +115,7 @@ test('the space of many deleted keys comes back without further writes', async (
   await directory.remove();
 });
 
-test('the space of destroyed ranges comes back, also of many small ones that were just written', async () => {
+test('the disk space of destroyed ranges is reclaimed, also for many small, recently written ones', async () => {
   const directory = await temporaryDirectory();
   const path = join(directory.path, 'db');
   const engine = await openLevelEngine({ directory: path, timers: realEnv.timers, disk: realEnv.disk });

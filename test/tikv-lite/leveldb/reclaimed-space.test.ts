@@ -37,7 +37,7 @@ const remove = (engine: LevelEngine, some: readonly Key[]): Promise<void> =>
     UNSYNCED,
   );
 
-test('the space of a few large values returns by itself', { timeout: 60_000 }, async (t) => {
+test('the disk space of a few large deleted values is reclaimed automatically', { timeout: 60_000 }, async (t) => {
   const { timers } = realEnv;
   const engine = await open(t, {
     ...timers,

@@ -44,7 +44,7 @@ async function open(t: TestContext) {
   return { clock, level, cached };
 }
 
-test('reads leave the event loop when the disk turns out slow, and come back', async (t) => {
+test('reads move to the thread pool while the disk is slow, and become synchronous again afterwards', async (t) => {
   const { clock, level } = await open(t);
   const written = level.write([version('k18', 'pending'), { kind: 'delete', key: dataKey(keyOf('k19')) }], UNSYNCED);
   const fetched = level.fetch(KEYS.map(dataKey));
@@ -98,7 +98,7 @@ test('a brief stall moves reads to threads only briefly, and a disk that stays s
   assert.ok(blockedMs < 100, `blocked for ${blockedMs} ms`);
 });
 
-test('the time that a long value takes does not count as a slow disk', async (t) => {
+test('the time spent reading a large value does not count as a slow disk', async (t) => {
   const { level } = await open(t);
   const long = KEYS.map((key) => ({ kind: 'put' as const, key, value: randomBytes(200_000) }));
   await level.write(long, UNSYNCED);
@@ -107,7 +107,7 @@ test('the time that a long value takes does not count as a slow disk', async (t)
   assert.equal(level.isSlow, false);
 });
 
-test('a command is suspended once for all its keys', async (t) => {
+test('on a slow disk, a command is suspended only once to fetch all its keys', async (t) => {
   const { cached } = await open(t);
   let runs = 0;
   const texts = await runCommand(
@@ -122,7 +122,7 @@ test('a command is suspended once for all its keys', async (t) => {
   assert.deepEqual({ texts, runs }, { texts: KEYS, runs: 2 });
 });
 
-test('a point read fills the cache, but not with what was replaced meanwhile', async (t) => {
+test('an asynchronous point read fills the cache, unless the key was overwritten meanwhile', async (t) => {
   const { cached } = await open(t);
   await cached.fetch(KEYS.slice(10).map(dataKey));
   const [first, second] = [readNewest(cached, keyOf('k1')), readValue(cached, keyOf('k2'), readTsOf(MAX_TS))];
@@ -132,7 +132,7 @@ test('a point read fills the cache, but not with what was replaced meanwhile', a
   assert.deepEqual(readNewest(cached, keyOf('k2')), Buffer.from('new'.padEnd(BLOCK_BYTES)));
 });
 
-test('an engine that is closed answers those who wait for a thread first', async (t) => {
+test('closing the engine first completes the reads that wait for the thread pool', async (t) => {
   const { level } = await open(t);
   const reads = KEYS.map(async (key) => textOf((await level.fetch([dataKey(key)]))[0]));
   await level.close();

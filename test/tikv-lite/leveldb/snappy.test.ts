@@ -17,7 +17,7 @@ function mixed(random: SeededRandom, length: number): Buffer {
   return bytes;
 }
 
-test('blocks of one fragment and of many are read as LevelDB wrote them', async (t) => {
+test('Snappy blocks that LevelDB wrote are decompressed correctly, with one fragment or many', async (t) => {
   const directory = await temporaryDirectory();
   const engine = await openLevelEngine({ ...realEnv, directory: join(directory.path, 'db') });
   t.after(() => engine.close().then(() => directory.remove()));
@@ -36,7 +36,7 @@ test('blocks of one fragment and of many are read as LevelDB wrote them', async 
   }
 });
 
-test('what cannot be is refused', () => {
+test('a corrupt Snappy block is rejected with a RangeError', () => {
   assert.equal(Buffer.from(uncompress(Buffer.of(5, 0, 97, 1, 1))).toString(), 'aaaaa');
   const damaged = {
     'a copy from before the beginning': [5, 0, 97, 1, 2],

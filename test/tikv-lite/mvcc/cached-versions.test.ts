@@ -33,7 +33,7 @@ class Reads {
   }
 }
 
-test('a read that is older than some writes needs no older versions from the engine', () => {
+test('a read below recent writes gets the old versions from the version cache, not from the engine', () => {
   const reads = new Reads();
   const { space } = reads;
   space.put('a', 10, 11);
@@ -53,7 +53,7 @@ test('a read that is older than some writes needs no older versions from the eng
   assert.equal(reads.older, 0);
 });
 
-test('beyond the last few thousand writes the engine is asked', () => {
+test('a read below thousands of newer writes gets the old version from the engine', () => {
   const reads = new Reads();
   const { space } = reads;
   space.put('a', 10, 11);
@@ -64,7 +64,7 @@ test('beyond the last few thousand writes the engine is asked', () => {
   assert.ok(reads.older > 0);
 });
 
-test('a version that is placed behind the newest one is seen by reads between the two', () => {
+test('a version committed below the newest one is visible to reads between the two timestamps', () => {
   const reads = new Reads();
   const { space } = reads;
   space.put('a', 10, 11);

@@ -81,7 +81,7 @@ class Table {
 }
 
 for (const reverse of [false, true]) {
-  test(`the ${reverse ? 'last' : 'first'} row of a queue costs a few records, however many have gone`, async () => {
+  test(`reading the ${reverse ? 'last' : 'first'} row of a queue examines few records, however many were deleted`, async () => {
     const table = new Table();
     const row = (place: number): number => (reverse ? 30_000 - place : place);
     for (let place = 0; place < 25_000; place++) table.write(row(place), 'put');
@@ -100,7 +100,7 @@ for (const reverse of [false, true]) {
   });
 }
 
-test('a table that is emptied again and again is counted without its past', async () => {
+test('counting a repeatedly emptied table does not rescan its old tombstones', async () => {
   const table = new Table();
   for (let from = 0; from < 2000; from += 40) {
     table.writeAll(from, from + 40, 'put');
@@ -111,7 +111,7 @@ test('a table that is emptied again and again is counted without its past', asyn
   }
 });
 
-test('a row that comes back among the deleted is found, also while they are walked over', async () => {
+test('a row reinserted among tombstones is found, even if it was written during a scan over them', async () => {
   const table = new Table();
   table.writeAll(0, 1000, 'put');
   table.writeAll(0, 999, 'delete');
@@ -126,7 +126,7 @@ test('a row that comes back among the deleted is found, also while they are walk
 });
 
 for (const seed of [1, 2]) {
-  test(`scans of any time, part and direction answer what was there, seed ${seed}`, async () => {
+  test(`scans over tombstones match a model at any timestamp, range and direction, seed ${seed}`, async () => {
     const ROWS = 6000;
     const random = new SeededRandom(seed);
     const table = new Table();

@@ -26,7 +26,7 @@ function commit(space: KeySpace, mutations: readonly Mutation[]) {
   return prewrite(space.reader, space.maxTs, request);
 }
 
-test('many new keys are written as runs, and followers hear of each as they do from the log', () => {
+test('a bulk insert is written as sorted batches, which yield the same CDC events as individual puts', () => {
   const result = commit(new KeySpace(), inserts);
   assert.ok(result.kind === 'one-pc');
   const { operations, newestTs } = result.changes;
@@ -44,7 +44,7 @@ test('many new keys are written as runs, and followers hear of each as they do f
   );
 });
 
-test('a key among them that is taken or locked is noticed, in whatever order they come', () => {
+test('a bulk insert fails if one key exists or is locked, in any key order', () => {
   for (const mutations of [inserts, [...inserts.slice(600), ...inserts.slice(0, 600)]]) {
     for (const n of [0, 599, 600, 1099]) {
       const [taken, locked] = [new KeySpace(), new KeySpace()];
@@ -56,7 +56,7 @@ test('a key among them that is taken or locked is noticed, in whatever order the
   }
 });
 
-test('a deletion among them stays one', () => {
+test('a delete within a bulk insert is committed as a delete', () => {
   const result = commit(new KeySpace(), inserts.with(5, { op: 'delete', key: inserts[5]!.key }));
   assert.ok(result.kind === 'one-pc');
   assert.deepEqual(

@@ -35,7 +35,7 @@ class Pipelined {
   }
 }
 
-test('what was flushed is read back, the newest generation of it, deletions as nothing', () => {
+test('reading flushed keys returns their newest generation, and an empty value for a delete', () => {
   const txn = new Pipelined();
   txn.flush(1, ['put', 'p', 'primary'], ['put', 'a', '1'], ['put', 'b', '1'], ['insert', 'c', LONG]);
   txn.flush(2, ['delete', 'a'], ['put', 'b', LONG], ['put', 'c', 'short']);
@@ -43,7 +43,7 @@ test('what was flushed is read back, the newest generation of it, deletions as n
   assert.deepEqual(txn.read('c', 'b', 'a', 'x', 'b', 'd'), ['a=', `b=${LONG}`, 'c=short', 'd=late']);
 });
 
-test('locks without data, of others, and committed values are not read back', () => {
+test('reading flushed keys omits lock-only keys, locks of other transactions and committed values', () => {
   const txn = new Pipelined();
   txn.space.put('committed', 5, 6);
   txn.space.prewrite('other', 7);
@@ -52,7 +52,7 @@ test('locks without data, of others, and committed values are not read back', ()
   assert.deepEqual(txn.read('committed', 'other', 'pessimistic', 'locked'), []);
 });
 
-test('the commit takes the newest generation', () => {
+test('a pipelined transaction commits the newest flushed generation of each key', () => {
   const txn = new Pipelined();
   txn.flush(1, ['put', 'p', '1'], ['put', 'a', '1']);
   txn.flush(2, ['put', 'a', LONG]);
@@ -62,7 +62,7 @@ test('the commit takes the newest generation', () => {
   assert.deepEqual(txn.read('a'), []);
 });
 
-test('the rollback of a flushed key stays, however many others are rolled back after it', () => {
+test('the rollback record of a flushed key survives later rollbacks of other transactions', () => {
   const txn = new Pipelined();
   txn.flush(1, ['put', 'a', '1']);
   txn.space.resolve('a', 10, 0);
@@ -71,7 +71,7 @@ test('the rollback of a flushed key stays, however many others are rolled back a
   assert.equal(txn.space.reader.transactionRecord(keyOf('a'), ts(10)).kind, 'rolled-back');
 });
 
-test('a reader pushes a pipelined transaction: its locks promise a commit_ts from the first flush on', () => {
+test('a reader pushes the min_commit_ts of a pipelined transaction, and a commit below it fails', () => {
   const txn = new Pipelined();
   txn.flush(1, ['put', 'p', LONG], ['put', 'a', '1']);
   const lock = txn.space.locks.get(keyOf('a'))!;
@@ -83,7 +83,7 @@ test('a reader pushes a pipelined transaction: its locks promise a commit_ts fro
   assert.equal(txn.space.commit('p', 10, 21), 'ok');
 });
 
-test('a heart beat raises the promise of the primary, and a later flush does not take it back', () => {
+test('a heartbeat raises the min_commit_ts of the primary, and a later flush does not lower it', () => {
   const txn = new Pipelined();
   txn.flush(1, ['put', 'p', LONG]);
   const beat = { primary: keyOf('p'), startTs: txn.startTs, adviseTtlMs: 700, minCommitTs: ts(40) };
@@ -95,7 +95,7 @@ test('a heart beat raises the promise of the primary, and a later flush does not
   assert.equal(txn.space.lockOn('p'), 'delete 10 ttl 700 min 40');
 });
 
-test('a flush raises max_ts only where it looks', () => {
+test('a flush raises max_ts for an insert, but not for a put', () => {
   const txn = new Pipelined();
   txn.flush(1, ['put', 'a', '1']);
   assert.equal(txn.space.maxTs.current, NO_TS);

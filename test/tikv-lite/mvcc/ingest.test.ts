@@ -17,7 +17,7 @@ function put(space: KeySpace, keys: string, areDistinct = false, asOf = 5): stri
   return left.join('');
 }
 
-test('what is ingested has always been there', () => {
+test('ingested pairs have commit_ts 0 and are visible at every timestamp', () => {
   const space = new KeySpace();
   assert.equal(put(space, 'abc'), '');
   assert.equal(space.scan(1), 'a=old b=old c=old');
@@ -27,7 +27,7 @@ test('what is ingested has always been there', () => {
   );
 });
 
-test('a key with a version, or a deletion, stays as it is', () => {
+test('ingestion does not overwrite an existing version, a delete or a rollback record', () => {
   const space = new KeySpace();
   space.put('a', 10, 11);
   space.put('b', 10, 11, { op: 'delete' });
@@ -37,14 +37,14 @@ test('a key with a version, or a deletion, stays as it is', () => {
   assert.equal(space.prewrite('c', 10), 'write-conflict self-rolled-back', 'the rollback stands');
 });
 
-test('a pair is rejected if its key was deleted before the pair was derived', () => {
+test('ingestion rejects a pair whose key was deleted before the timestamp that the pair was read at', () => {
   const space = new KeySpace();
   space.put('a', 10, 11, { op: 'delete' });
   space.put('b', 20, 21, { op: 'delete' });
   assert.equal(put(space, 'abc', false, 15), 'a');
 });
 
-test('a transaction that began before commits above it, or leaves it there', () => {
+test('a transaction prewritten before an ingestion replaces the pair on commit and keeps it on rollback', () => {
   const space = new KeySpace();
   for (const key of ['a', 'b', 'c']) space.prewrite(key, 10, { op: key === 'a' ? 'delete' : 'put' });
   assert.equal(put(space, 'abc'), '');
@@ -56,7 +56,7 @@ test('a transaction that began before commits above it, or leaves it there', () 
   assert.equal(space.prewrite('c', 15), 'ok', 'nothing has changed since');
 });
 
-test('of keys that have one owner those are left out that somebody else has or wants', () => {
+test('ingestion of unique keys rejects those that are locked, deleted or have a different value', () => {
   const space = new KeySpace();
   space.put('a', 10, 11);
   space.put('b', 10, 11, { op: 'delete' });
@@ -67,7 +67,7 @@ test('of keys that have one owner those are left out that somebody else has or w
   assert.equal(space.scan(11), 'a=v10 c=old f=old');
 });
 
-test('even pairs are written as they would be one by one, or not at all', () => {
+test('a fixed-width batch is ingested like individual pairs, or declined if one of its keys has a version', () => {
   for (const tails of [['aaaa'], ['aaaa', 'aaab'], ['aaaaa', 'aaaab', '\xffaaaa']]) {
     const pairs = new FixedWidthPairs(
       keyOf('k'),
@@ -88,7 +88,7 @@ test('even pairs are written as they would be one by one, or not at all', () => 
   }
 });
 
-test('even pairs whose keys do not rise are a broken invariant', () => {
+test('a fixed-width batch whose keys do not ascend fails an assertion', () => {
   for (const tails of ['aaaabaaaab', 'aaaabaaaaa', 'baaaaabbbb'])
     assert.throws(() => new FixedWidthPairs(keyOf('k'), Buffer.from(tails), 5, Buffer.from('old')), /ascending keys/);
 });

@@ -56,7 +56,7 @@ function told(operations: readonly WriteOperation[]): PrewrittenKeys {
   return new PrewrittenKeys(operations, largeLockIn(operations)!);
 }
 
-test('the locks of a large transaction are one run, with the records that they have one by one', () => {
+test('a large prewrite writes its locks as one sorted batch, with the same records as individual prewrites', () => {
   const space = lockedSpace();
   const singles = mutations.flatMap((mutation) => written(space, [mutation]));
   const operations = written(space, mutations);
@@ -65,13 +65,13 @@ test('the locks of a large transaction are one run, with the records that they h
   assert.deepEqual(written(space, mutations.toReversed()), singles.toReversed());
 });
 
-test('the lock of another transaction among them is noticed', () => {
+test('a large prewrite fails if another transaction has locked one of its keys', () => {
   const space = lockedSpace();
   space.prewrite(keyAt(50), 15);
   assert.equal(attempt(space, mutations).kind, 'failed');
 });
 
-test('followers hear of a run as they do from the log, with the values from before the transaction', async () => {
+test('a sorted batch of locks yields the same CDC events as individual locks, with the old values', async () => {
   const space = lockedSpace();
   const operations = written(space, mutations);
   space.locks.clear();
@@ -86,7 +86,7 @@ test('followers hear of a run as they do from the log, with the values from befo
   );
 });
 
-test('a run from the index of one table to that of the next is not taken for one of indexes', () => {
+test('a batch of locks that starts and ends with index keys but contains rows is not treated as index-only', () => {
   const entries = (table: number, kind: string): Mutation[] =>
     mutations.map(({ key }) => ({ op: 'delete', key: (tablePrefix(table as TableId) + kind + key) as Key }));
   assert.equal(told(written(new KeySpace(), entries(1, '_i'))).areOfIndexes, true);

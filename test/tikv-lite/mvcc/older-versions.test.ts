@@ -8,7 +8,7 @@ import { readPage, readTsOf } from '../../../tikv-lite/mvcc/read.ts';
 import { KeySpace, ts } from './key-space.ts';
 
 for (const reverse of [false, true]) {
-  test(`old versions of many keys take few walks over the history${reverse ? ', in reverse' : ''}`, async () => {
+  test(`reading old versions of 100 keys takes at most four history scans${reverse ? ', in reverse' : ''}`, async () => {
     const space = new KeySpace();
     const names = Array.from({ length: 100 }, (_, i) => `k${String(i).padStart(3, '0')}`);
     // Every third key is there at 50, one of them with many versions since, and all of them later.

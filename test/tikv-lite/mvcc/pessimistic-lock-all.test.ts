@@ -13,14 +13,14 @@ function lockAll(space: KeySpace, forUpdateTs: number, { shouldNotExist = false,
 }
 
 const OBSTACLES: readonly (readonly [string, (space: KeySpace) => void, string, boolean?])[] = [
-  ['another holder', (space) => space.lock('b', 5, 5), 'key-is-locked'],
+  ['a lock of another transaction', (space) => space.lock('b', 5, 5), 'key-is-locked'],
   ['a later version', (space) => space.put('b', 11, 13), 'write-conflict'],
-  ['a value where none may be', (space) => space.put('b', 5, 6), 'already-exist', true],
-  ['a lock of its own that a prewrite made', (space) => space.prewrite('b', 10), 'lock-type-not-match'],
+  ['an existing value with shouldNotExist', (space) => space.put('b', 5, 6), 'already-exist', true],
+  ['a prewrite lock of the same transaction', (space) => space.prewrite('b', 10), 'lock-type-not-match'],
 ];
 
 for (const [name, given, kind, shouldNotExist = false] of OBSTACLES) {
-  test(`${name} keeps every key free`, () => {
+  test(`${name} fails the batch, and no key is locked`, () => {
     const space = new KeySpace();
     given(space);
     const before = space.locks.size;
@@ -30,7 +30,7 @@ for (const [name, given, kind, shouldNotExist = false] of OBSTACLES) {
   });
 }
 
-test('keys that nobody holds are locked in memory', () => {
+test('a batch of unlocked keys is locked in memory without an engine write', () => {
   const space = new KeySpace();
   space.put('b', 5, 6);
   const result = lockAll(space, 12);
@@ -41,7 +41,7 @@ test('keys that nobody holds are locked in memory', () => {
   assert.equal(space.lock('c', 20, 20), 'blocked by 10');
 });
 
-test('locks of its own are kept, and moved to the later time', () => {
+test('relocking keys of the same transaction keeps the greater for_update_ts', () => {
   const space = new KeySpace();
   space.lock('a', 10, 14);
   space.lock('b', 10, 11);
@@ -54,7 +54,7 @@ test('locks of its own are kept, and moved to the later time', () => {
   );
 });
 
-test('locks that shall outlive their leader have records', () => {
+test('with isPersisted, a lock record is written for each key', () => {
   const space = new KeySpace();
   const result = lockAll(space, 12, { isPersisted: true });
   assert.ok(result.kind === 'ok');

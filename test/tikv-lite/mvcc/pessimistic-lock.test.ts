@@ -13,37 +13,37 @@ interface Row {
 
 const rows: readonly Row[] = [
   {
-    row: 'lock_only_if_exists without return_values',
+    row: 'lock_only_if_exists fails without return_values',
     when: (s) => s.lock('k', 10, 12, { lockOnlyIfExists: true }),
     result: 'lock-if-exists-failed',
   },
   {
-    row: 'other’s prewrite lock',
+    row: 'is blocked by the prewrite lock of another transaction',
     given: (s) => s.prewrite('k', 5),
     when: (s) => s.lock('k', 10, 12),
     result: 'blocked by 5',
   },
   {
-    row: 'other’s pessimistic lock',
+    row: 'is blocked by the pessimistic lock of another transaction',
     given: (s) => s.lock('k', 5, 5),
     when: (s) => s.lock('k', 10, 12),
     result: 'blocked by 5',
   },
   {
-    row: 'own prewrite lock',
+    row: 'fails on its own prewrite lock',
     given: (s) => s.prewrite('k', 10),
     when: (s) => s.lock('k', 10, 12),
     result: 'lock-type-not-match',
   },
   {
-    row: 'own lock: a later for_update_ts is kept, the ttl stays',
+    row: 'relocking with a later for_update_ts keeps the TTL',
     given: (s) => s.lock('k', 10, 12, { lockTtlMs: 300 }),
     when: (s) => s.lock('k', 10, 14, { lockTtlMs: 400 }),
     result: 'locked',
     lock: 'pessimistic 10 ttl 300',
   },
   {
-    row: 'own lock: values as of for_update_ts',
+    row: 'relocking returns the value as of for_update_ts',
     given: (s) => {
       s.put('k', 5, 6);
       s.lock('k', 10, 12);
@@ -52,7 +52,7 @@ const rows: readonly Row[] = [
     result: 'locked value v5',
   },
   {
-    row: 'own lock: allow_conflict with an earlier for_update_ts',
+    row: 'relocking with allow_conflict and an earlier for_update_ts reports the conflict',
     given: (s) => {
       s.put('k', 11, 14);
       s.lock('k', 10, 14);
@@ -61,7 +61,7 @@ const rows: readonly Row[] = [
     result: 'locked value v11 conflict 14',
   },
   {
-    row: 'own lock: should_not_exist',
+    row: 'relocking with should_not_exist fails if the key exists',
     given: (s) => {
       s.put('k', 5, 6);
       s.lock('k', 10, 12);
@@ -70,20 +70,20 @@ const rows: readonly Row[] = [
     result: 'already-exist',
   },
   {
-    row: 'changed after for_update_ts',
+    row: 'a commit after for_update_ts is a write conflict',
     given: (s) => s.put('k', 11, 14),
     when: (s) => s.lock('k', 10, 12),
     result: 'write-conflict pessimistic-retry',
     lock: '',
   },
   {
-    row: 'a rollback after for_update_ts counts',
+    row: 'a rollback record after for_update_ts is a write conflict',
     given: (s) => s.rollback('k', 14),
     when: (s) => s.lock('k', 10, 12),
     result: 'write-conflict pessimistic-retry',
   },
   {
-    row: 'committed by the transaction itself: a request that came again locks nothing',
+    row: 'a request repeated after the commit of its transaction locks nothing',
     given: (s) => {
       s.lock('k', 10, 12);
       s.prewrite('k', 10, { forUpdateTs: ts(12), action: 'pessimistic-check' });
@@ -94,20 +94,20 @@ const rows: readonly Row[] = [
     lock: '',
   },
   {
-    row: 'lock with conflict',
+    row: 'allow_conflict locks a changed key and returns its newest value and commit_ts',
     given: (s) => s.put('k', 11, 14),
     when: (s) => s.lock('k', 10, 12, { allowLockWithConflict: true, returnValues: true }),
     result: 'locked value v11 conflict 14',
     lock: 'pessimistic 10 ttl 100',
   },
   {
-    row: 'rolled back',
+    row: 'fails after the rollback of its transaction',
     given: (s) => s.rollback('k', 10),
     when: (s) => s.lock('k', 10, 12),
     result: 'pessimistic-lock-rolled-back',
   },
   {
-    row: 'rolled back below a newer version',
+    row: 'fails if its rollback record is below a newer version',
     given: (s) => {
       s.rollback('k', 10);
       s.put('k', 11, 12);
@@ -116,7 +116,7 @@ const rows: readonly Row[] = [
     result: 'pessimistic-lock-rolled-back',
   },
   {
-    row: 'rolled back at another’s commit_ts',
+    row: 'fails if its rollback overlaps the commit_ts of another transaction',
     given: (s) => {
       s.put('k', 5, 10);
       s.rollback('k', 10);
@@ -125,7 +125,7 @@ const rows: readonly Row[] = [
     result: 'pessimistic-lock-rolled-back',
   },
   {
-    row: 'before 6',
+    row: 'a write conflict takes precedence over its own rollback record',
     given: (s) => {
       s.rollback('k', 10);
       s.put('k', 13, 14);
@@ -134,14 +134,14 @@ const rows: readonly Row[] = [
     result: 'write-conflict pessimistic-retry',
   },
   {
-    row: 'should_not_exist',
+    row: 'should_not_exist fails if the key exists',
     given: (s) => s.put('k', 5, 6),
     when: (s) => s.lock('k', 10, 12, { shouldNotExist: true }),
     result: 'already-exist',
     lock: '',
   },
   {
-    row: 'should_not_exist over a deletion',
+    row: 'should_not_exist succeeds if the key was deleted',
     given: (s) => {
       s.put('k', 5, 6);
       s.put('k', 7, 8, { op: 'delete' });
@@ -150,13 +150,13 @@ const rows: readonly Row[] = [
     result: 'locked',
   },
   {
-    row: 'should_not_exist in conflict',
+    row: 'should_not_exist fails with a write conflict on a newer value, even with allow_conflict',
     given: (s) => s.put('k', 11, 14),
     when: (s) => s.lock('k', 10, 12, { shouldNotExist: true, allowLockWithConflict: true }),
     result: 'write-conflict pessimistic-retry',
   },
   {
-    row: 'before 7',
+    row: 'its own rollback record takes precedence over should_not_exist',
     given: (s) => {
       s.put('k', 5, 6);
       s.rollback('k', 10);
@@ -165,44 +165,44 @@ const rows: readonly Row[] = [
     result: 'pessimistic-lock-rolled-back',
   },
   {
-    row: 'lock_only_if_exists and nothing there',
+    row: 'lock_only_if_exists does not lock a missing key',
     when: (s) => s.lock('k', 10, 12, { lockOnlyIfExists: true, returnValues: true }),
     result: 'not locked',
     lock: '',
   },
   {
-    row: 'lock_only_if_exists and something there',
+    row: 'lock_only_if_exists locks an existing key and returns its value',
     given: (s) => s.put('k', 5, 6),
     when: (s) => s.lock('k', 10, 12, { lockOnlyIfExists: true, returnValues: true }),
     result: 'locked value v5',
   },
   {
-    row: 'free',
+    row: 'locks a free key with the requested min_commit_ts',
     when: (s) => s.lock('k', 10, 12, { minCommitTs: ts(13) }),
     result: 'locked',
     lock: 'pessimistic 10 ttl 100 min 13',
   },
   {
-    row: 'heart-beat raises the ttl',
+    row: 'a heartbeat raises the TTL',
     given: (s) => s.lock('k', 10, 12),
     when: (s) => s.heartBeat('k', 10, 500),
     result: 'ttl 500',
     lock: 'pessimistic 10 ttl 500',
   },
   {
-    row: 'heart-beat never lowers it',
+    row: 'a heartbeat never lowers the TTL',
     given: (s) => s.prewrite('k', 10),
     when: (s) => s.heartBeat('k', 10, 50),
     result: 'ttl 100',
   },
   {
-    row: 'heart-beat of a prewrite lock keeps its value',
+    row: 'a heartbeat on a prewrite lock keeps its value',
     given: (s) => s.prewrite('k', 10),
     when: (s) => `${s.heartBeat('k', 10, 500)} ${s.commit('k', 10, 12)} ${s.get('k', 12)}`,
     result: 'ttl 500 ok v10',
   },
   {
-    row: 'heart-beat without a lock',
+    row: 'a heartbeat fails if the transaction has no lock',
     given: (s) => s.lock('k', 11, 12),
     when: (s) => s.heartBeat('k', 10, 500),
     result: 'txn-not-found',
@@ -210,7 +210,7 @@ const rows: readonly Row[] = [
 ];
 
 for (const row of rows) {
-  test(`pessimistic lock ${row.row}`, () => {
+  test(`pessimistic lock: ${row.row}`, () => {
     const space = new KeySpace();
     row.given?.(space);
     assert.equal(row.when(space), row.result);
@@ -218,7 +218,7 @@ for (const row of rows) {
   });
 }
 
-test('only requests that look at data raise max_ts', () => {
+test('a pessimistic lock request raises max_ts only with shouldNotExist or returnValues', () => {
   const space = new KeySpace();
   space.lock('a', 10, 12);
   assert.equal(space.maxTs.current, 0n);

@@ -39,34 +39,34 @@ function lookups(space: KeySpace, mutations: readonly Mutation[], forUpdateTs = 
   return { gets, kind: result.kind === 'failed' ? result.errors[0]!.kind : result.kind };
 }
 
-test('P2 more than twelve optimistic mutations over an empty range: nothing is looked up key by key', () => {
+test('an optimistic prewrite of more than 12 keys into an empty range does no point lookups', () => {
   assert.deepEqual(lookups(new KeySpace(), inserts(13)), { gets: 0, kind: 'one-pc' });
 });
 
-test('P2 twelve mutations: each key is looked up', () => {
+test('an optimistic prewrite of 12 keys looks up each key', () => {
   assert.deepEqual(lookups(new KeySpace(), inserts(12)), { gets: 12, kind: 'one-pc' });
 });
 
-test('P2 one committed key in the range: its existence is found', () => {
+test('a prewrite of 13 inserts fails with already-exist if one key is committed', () => {
   const space = new KeySpace();
   space.prewrite('k07', 1);
   space.commit('k07', 1, 2);
   assert.equal(lookups(space, inserts(13)).kind, 'already-exist');
 });
 
-test('P2 one rollback of the transaction itself in the range: it is found', () => {
+test('a prewrite of 13 inserts fails with write-conflict if one key has its rollback record', () => {
   const space = new KeySpace();
   space.rollback('k12', 10);
   assert.equal(lookups(space, inserts(13)).kind, 'write-conflict');
 });
 
-test('P2 a lock in the range counts as ever', () => {
+test('a prewrite of 13 inserts fails with key-is-locked if one key is locked', () => {
   const space = new KeySpace();
   space.prewrite('k05', 1);
   assert.equal(lookups(space, inserts(13)).kind, 'key-is-locked');
 });
 
-test('P2 does not hold for pessimistic transactions, which check nothing here anyway', () => {
+test('a pessimistic prewrite of 13 keys that skip the conflict check commits in one phase', () => {
   const mutations = inserts(13).map((mutation): Mutation => ({ ...mutation, op: 'put', action: 'skip-check' }));
   assert.equal(lookups(new KeySpace(), mutations, 11).kind, 'one-pc');
 });

@@ -21,9 +21,9 @@ const pessimistic = (forUpdateTs: number, more: Opts = {}): Opts => ({
 });
 
 const rows: readonly Row[] = [
-  { row: 'nothing there', result: 'ok', lock: 'put 10 ttl 100' },
+  { row: 'locks a key that has no lock or version', result: 'ok', lock: 'put 10 ttl 100' },
   {
-    row: 'pessimistic CheckNotExists',
+    row: 'CheckNotExists is invalid in a pessimistic transaction',
     prewrite: pessimistic(10, { op: 'check-not-exists' }),
     result: 'invalid-request',
     lock: '',
@@ -35,36 +35,36 @@ const rows: readonly Row[] = [
     after: (space) => assert.equal(space.maxTs.current, ts(10)),
   },
   {
-    row: 'other lock, pessimistic check',
+    row: 'the pessimistic check fails if another transaction holds the lock',
     given: (space) => space.prewrite('k', 5),
     prewrite: pessimistic(10),
     result: 'pessimistic-lock-not-found lock-missing',
   },
   {
-    row: 'other lock, optimistic',
+    row: 'an optimistic transaction gets key-is-locked if another transaction holds the lock',
     given: (space) => space.prewrite('k', 5),
     result: 'key-is-locked ttl 100',
     lock: 'put 5 ttl 100',
   },
   {
-    row: 'other lock, pessimistic without check: ttl 0',
+    row: 'without the pessimistic check, the lock of another transaction is reported with TTL 0',
     given: (space) => space.prewrite('k', 5),
     prewrite: pessimistic(10, { action: 'skip-check' }),
     result: 'key-is-locked ttl 0',
   },
   {
-    row: 'own pessimistic lock, optimistic prewrite',
+    row: 'an optimistic request fails on its own pessimistic lock',
     given: (space) => space.lock('k', 10, 10),
     result: 'lock-type-not-match',
   },
   {
-    row: 'own pessimistic lock with another for_update_ts than expected',
+    row: 'fails if its pessimistic lock has an unexpected for_update_ts',
     given: (space) => space.lock('k', 10, 12),
     prewrite: pessimistic(12, { expectedForUpdateTs: ts(11) }),
     result: 'pessimistic-lock-not-found for-update-ts-changed',
   },
   {
-    row: 'own pessimistic lock: the greater ttl and min_commit_ts stand',
+    row: 'keeps the greater TTL and min_commit_ts of its pessimistic lock',
     given: (space) => space.lock('k', 10, 12, { lockTtlMs: 500, minCommitTs: ts(30) }),
     prewrite: pessimistic(12, { minCommitTs: ts(20) }),
     result: 'ok',
@@ -80,49 +80,49 @@ const rows: readonly Row[] = [
     result: 'ok',
   },
   {
-    row: 'the same generation again changes nothing',
+    row: 'a repeated flush of the same generation changes nothing',
     given: (space) => space.prewrite('k', 10, { generation: 2 }),
     prewrite: { generation: 2, op: 'delete' },
     result: 'ok',
     lock: 'put 10 ttl 100',
   },
   {
-    row: 'an earlier generation that comes late changes nothing',
+    row: 'a late flush of an earlier generation changes nothing',
     given: (space) => space.prewrite('k', 10, { generation: 2 }),
     prewrite: { generation: 1, op: 'delete', lockTtlMs: 900 },
     result: 'ok',
     lock: 'put 10 ttl 100',
   },
   {
-    row: 'a later generation overwrites',
+    row: 'a flush of a later generation overwrites the lock',
     given: (space) => space.prewrite('k', 10, { generation: 1 }),
     prewrite: { generation: 2, op: 'delete' },
     result: 'ok',
     lock: 'delete 10 ttl 100',
   },
   {
-    row: 'the greater ttl and min_commit_ts outlive a later generation',
+    row: 'a later flush keeps the greater TTL and min_commit_ts',
     given: (space) => space.prewrite('k', 10, { generation: 1, lockTtlMs: 500, minCommitTs: ts(30) }),
     prewrite: { generation: 2, minCommitTs: ts(11) },
     result: 'ok',
     lock: 'put 10 ttl 500 min 30',
   },
   {
-    row: 'insert over a put of an earlier generation',
+    row: 'an insert fails over a put of an earlier flush',
     given: (space) => space.prewrite('k', 10, { generation: 1 }),
     prewrite: { generation: 2, op: 'insert' },
     result: 'already-exist',
     lock: 'put 10 ttl 100',
   },
   {
-    row: 'insert over a deletion of an earlier generation',
+    row: 'an insert succeeds over a delete of an earlier flush',
     given: (space) => space.prewrite('k', 10, { generation: 1, op: 'delete' }),
     prewrite: { generation: 2, op: 'insert' },
     result: 'ok',
     lock: 'put 10 ttl 100',
   },
   {
-    row: 'insert over a deletion of an earlier generation, with data below: clients put instead',
+    row: 'an insert fails over a delete of an earlier flush if a committed value exists',
     given: (space) => {
       space.put('k', 5, 6);
       space.prewrite('k', 10, { generation: 1, op: 'delete' });
@@ -132,7 +132,7 @@ const rows: readonly Row[] = [
     lock: 'delete 10 ttl 100',
   },
   {
-    row: 'CheckNotExists of a put of an earlier generation',
+    row: 'CheckNotExists fails on a put of an earlier flush',
     given: (space) => space.prewrite('k', 10, { generation: 1 }),
     prewrite: { generation: 2, op: 'check-not-exists' },
     result: 'already-exist',
@@ -156,7 +156,7 @@ const rows: readonly Row[] = [
     lock: 'put 10 ttl 100',
   },
   {
-    row: 'only the first flush of a key asserts',
+    row: 'a later flush of a key skips the assertion',
     given: (space) => {
       const strict = { generation: 1, assertion: 'not-exist', assertionLevel: 'strict' } as const;
       assert.equal(space.prewrite('k', 10, strict), 'ok');
@@ -166,26 +166,26 @@ const rows: readonly Row[] = [
     lock: 'put 10 ttl 100',
   },
   {
-    row: 'the first flush of a key asserts',
+    row: 'the first flush of a key checks the assertion',
     prewrite: { generation: 1, assertion: 'exist', assertionLevel: 'strict' },
     result: 'assertion-failed',
     lock: '',
   },
   {
-    row: 'a flush meets the lock of another transaction',
+    row: 'a flush fails on the lock of another transaction',
     given: (space) => space.prewrite('k', 5, { generation: 1 }),
     prewrite: { generation: 2 },
     result: 'key-is-locked ttl 100',
     lock: 'put 5 ttl 100',
   },
   {
-    row: 'a flush meets an own pessimistic lock',
+    row: 'a flush fails on its own pessimistic lock',
     given: (space) => space.lock('k', 10, 10),
     prewrite: { generation: 1 },
     result: 'lock-type-not-match',
   },
   {
-    row: 'a flush that comes after the rollback of its transaction',
+    row: 'a flush fails after the rollback of its transaction',
     given: (space) => {
       space.prewrite('k', 10, { generation: 1, primary: 'p' });
       space.rollback('k', 10);
@@ -195,7 +195,7 @@ const rows: readonly Row[] = [
     lock: '',
   },
   {
-    row: 'a flush that comes after the commit of its transaction',
+    row: 'a flush after the commit of its transaction leaves no lock',
     given: (space) => {
       space.prewrite('k', 10, { generation: 1 });
       space.commit('k', 10, 12);
@@ -205,98 +205,102 @@ const rows: readonly Row[] = [
     lock: '',
   },
   {
-    row: 'own prewrite lock: idempotent',
+    row: 'succeeds again on its own prewrite lock',
     given: (space) => space.prewrite('k', 10),
     result: 'ok',
   },
   {
-    row: 'own async-commit lock: idempotent with its min_commit_ts',
+    row: 'a repeated async-commit request returns the same min_commit_ts',
     given: (space) => space.prewrite('k', 10, { secondaries: [], minCommitTs: ts(40) }),
     prewrite: { secondaries: [] },
     result: 'ok min 40',
   },
   {
-    row: 'lock lost, nobody came: amended',
+    row: 'a lost pessimistic lock is amended if the key is unchanged',
     given: (space) => space.put('k', 5, 6),
     prewrite: pessimistic(12),
     result: 'ok',
     lock: 'put 10 ttl 100',
   },
   {
-    row: 'the lock is lost, and another transaction has committed since the start',
+    row: 'fails if its pessimistic lock is lost and the key has changed since start_ts',
     given: (space) => space.put('k', 11, 12),
     prewrite: pessimistic(13),
     result: 'pessimistic-lock-not-found lock-missing-amend-fail',
   },
   {
-    row: 'lock lost, a rollback at start_ts',
+    row: 'fails if its pessimistic lock is lost and the transaction was rolled back',
     given: (space) => space.rollback('k', 10),
     prewrite: pessimistic(13),
     result: 'pessimistic-lock-not-found lock-missing-amend-fail',
   },
   {
-    row: 'skip_constraint_check',
+    row: 'skip_constraint_check ignores a newer commit',
     given: (space) => space.put('k', 11, 12),
     prewrite: { skipConstraintCheck: true },
     result: 'ok',
   },
   {
-    row: 'pessimistic without check and no retry: nothing is looked at',
+    row: 'a first attempt without the pessimistic check ignores a newer commit',
     given: (space) => space.put('k', 11, 12),
     prewrite: pessimistic(10, { action: 'skip-check' }),
     result: 'ok',
   },
   {
-    row: 'rolled back before',
+    row: 'fails after the rollback of its transaction',
     given: (space) => space.rollback('k', 10),
     result: 'write-conflict self-rolled-back',
   },
   {
-    row: 'rolled back under a version committed at start_ts (overlapped)',
+    row: 'fails after a rollback that overlaps a version committed at start_ts',
     given: (space) => {
       space.put('k', 9, 10);
       space.rollback('k', 10);
     },
     result: 'write-conflict self-rolled-back',
   },
-  { row: 'newer commit', given: (space) => space.put('k', 11, 12), result: 'write-conflict optimistic' },
   {
-    row: 'newer rollback counts too',
+    row: 'a newer commit is a write conflict',
+    given: (space) => space.put('k', 11, 12),
+    result: 'write-conflict optimistic',
+  },
+  {
+    row: 'a newer rollback record is a write conflict',
     given: (space) => space.rollback('k', 11),
     result: 'write-conflict optimistic',
   },
   {
-    row: 'newer lock-only commit counts too',
+    row: 'a newer lock-only commit is a write conflict',
     given: (space) => space.put('k', 11, 12, { op: 'lock' }),
     result: 'write-conflict optimistic',
   },
   { row: 'a commit at start_ts is no conflict', given: (space) => space.put('k', 9, 10), result: 'ok' },
   {
-    row: 'lazy uniqueness check',
+    row: 'a lazy uniqueness check fails on a commit after start_ts',
     given: (space) => space.put('k', 11, 12),
     prewrite: pessimistic(13, { action: 'constraint-check' }),
     result: 'write-conflict lazy-uniqueness-check',
   },
   {
-    row: 'retry meets a newer commit',
+    row: 'a retry on an unlocked key fails on a newer commit',
     given: (space) => space.put('k', 13, 14),
     prewrite: pessimistic(12, { action: 'skip-check', isRetryRequest: true }),
     result: 'pessimistic-lock-not-found non-lock-key-conflict',
   },
   {
-    row: 'retry meets a newer lock-only commit',
+    row: 'a retry on an unlocked key fails on a newer lock-only commit',
     given: (space) => space.put('k', 13, 14, { op: 'lock' }),
     prewrite: pessimistic(12, { action: 'skip-check', isRetryRequest: true }),
     result: 'pessimistic-lock-not-found non-lock-key-conflict',
   },
   {
-    row: 'retry looks past a newer rollback',
+    row: 'a retry on an unlocked key ignores a newer rollback record',
     given: (space) => space.rollback('k', 13),
     prewrite: pessimistic(12, { action: 'skip-check', isRetryRequest: true }),
     result: 'ok',
   },
   {
-    row: 'retry looks past a newer rollback at an older lock-only commit',
+    row: 'a retry on an unlocked key fails on a newer lock-only commit below a rollback record',
     given: (space) => {
       space.put('k', 13, 14, { op: 'lock' });
       space.rollback('k', 15);
@@ -305,13 +309,13 @@ const rows: readonly Row[] = [
     result: 'pessimistic-lock-not-found non-lock-key-conflict',
   },
   {
-    row: 'insert of existing data',
+    row: 'an insert fails if the key exists',
     given: (space) => space.put('k', 5, 6),
     prewrite: { op: 'insert' },
     result: 'already-exist',
   },
   {
-    row: 'insert over a lock-only commit over data',
+    row: 'an insert fails if a value exists below a lock-only commit',
     given: (space) => {
       space.put('k', 5, 6);
       space.put('k', 7, 8, { op: 'lock' });
@@ -320,7 +324,7 @@ const rows: readonly Row[] = [
     result: 'already-exist',
   },
   {
-    row: 'insert over a deletion',
+    row: 'an insert succeeds if the key was deleted',
     given: (space) => {
       space.put('k', 5, 6);
       space.put('k', 7, 8, { op: 'delete' });
@@ -329,30 +333,30 @@ const rows: readonly Row[] = [
     result: 'ok',
   },
   {
-    row: 'assertion fast, loaded: exist fails on nothing',
+    row: 'a fast exist assertion fails on a missing key',
     prewrite: { assertion: 'exist', assertionLevel: 'fast' },
     result: 'assertion-failed',
   },
   {
-    row: 'assertion strict: not-exist fails on data',
+    row: 'a strict not-exist assertion fails on an existing key',
     given: (space) => space.put('k', 5, 6),
     prewrite: { assertion: 'not-exist', assertionLevel: 'strict' },
     result: 'assertion-failed',
   },
   {
-    row: 'assertion holds',
+    row: 'a strict exist assertion passes on an existing key',
     given: (space) => space.put('k', 5, 6),
     prewrite: { assertion: 'exist', assertionLevel: 'strict' },
     result: 'ok',
   },
   {
-    row: 'assertion fast, nothing loaded: not checked',
+    row: 'a fast assertion is skipped under a pessimistic lock',
     given: (space) => space.lock('k', 10, 10),
     prewrite: pessimistic(10, { assertion: 'exist', assertionLevel: 'fast' }),
     result: 'ok',
   },
   {
-    row: 'assertion strict under a pessimistic lock: loaded',
+    row: 'a strict assertion is checked under a pessimistic lock',
     given: (space) => space.lock('k', 10, 10),
     prewrite: pessimistic(10, { assertion: 'exist', assertionLevel: 'strict' }),
     result: 'assertion-failed',
@@ -371,7 +375,7 @@ const rows: readonly Row[] = [
     after: (space) => assert.equal(space.maxTs.current, ts(10)),
   },
   {
-    row: 'CheckNotExists of data',
+    row: 'CheckNotExists fails if the key exists',
     given: (space) => space.put('k', 5, 6),
     prewrite: { op: 'check-not-exists' },
     result: 'already-exist',
@@ -391,14 +395,14 @@ const rows: readonly Row[] = [
     result: 'ok min 15+1',
   },
   {
-    row: 'max_commit_ts out of reach: two-phase locks',
+    row: 'async commit falls back to two phases if it would exceed max_commit_ts',
     given: (space) => space.maxTs.advance(ts(20)),
     prewrite: { secondaries: [], maxCommitTs: ts(20) },
     result: 'ok',
     lock: 'put 10 ttl 100',
   },
   {
-    row: 'one-phase falls back likewise',
+    row: 'one-phase commit falls back to two phases if it would exceed max_commit_ts',
     given: (space) => space.maxTs.advance(ts(20)),
     prewrite: { tryOnePc: true, maxCommitTs: ts(20) },
     result: 'ok',
@@ -432,19 +436,19 @@ const rows: readonly Row[] = [
     lock: '',
   },
   {
-    row: 'retry after a lost reply: committed by two phases',
+    row: 'a retry after a two-phase commit succeeds and leaves no lock',
     given: (space) => space.put('k', 10, 12),
     result: 'ok',
     lock: '',
   },
   {
-    row: 'retry after a lost reply: async commit answers the commit_ts',
+    row: 'a retry after an async commit returns the commit_ts',
     given: (space) => space.put('k', 10, 12),
     prewrite: { secondaries: [] },
     result: 'ok min 12',
   },
   {
-    row: 'retry after a lost reply: one-phase answers the commit_ts, however deep it lies',
+    row: 'a retry after a one-phase commit returns the commit_ts, even below newer versions',
     given: (space) => {
       space.put('k', 10, 12);
       space.put('k', 14, 15);
@@ -454,7 +458,7 @@ const rows: readonly Row[] = [
     result: 'one-pc 12',
   },
   {
-    row: 'retry after a lost reply: committed, and locked by another since',
+    row: 'a retry after the commit succeeds although another transaction has locked the key',
     given: (space) => {
       space.put('k', 10, 12);
       space.prewrite('k', 20);
@@ -465,7 +469,7 @@ const rows: readonly Row[] = [
 ];
 
 for (const row of rows) {
-  test(`prewrite ${row.row}`, () => {
+  test(`prewrite: ${row.row}`, () => {
     const space = new KeySpace();
     row.given?.(space);
     assert.equal(space.prewrite('k', 10, row.prewrite), row.result);

@@ -16,16 +16,20 @@ const rollbackStands = (space: KeySpace): void =>
   assert.match(space.prewrite('k', 10), /write-conflict/, 'a late prewrite fails');
 
 const rows: readonly Row[] = [
-  { row: 'commit: commit_ts not above start_ts', when: (s) => s.commit('k', 10, 10), result: 'invalid-txn-tso' },
   {
-    row: 'commit: below the promised min_commit_ts',
+    row: 'commit: fails if commit_ts is not above start_ts',
+    when: (s) => s.commit('k', 10, 10),
+    result: 'invalid-txn-tso',
+  },
+  {
+    row: 'commit: fails if commit_ts is below min_commit_ts',
     given: (s) => s.prewrite('k', 10, { minCommitTs: ts(20) }),
     when: (s) => s.commit('k', 10, 15),
     result: 'commit-ts-expired min 20',
     lock: 'put 10 ttl 100 min 20',
   },
   {
-    row: 'commit: own pessimistic lock goes without a record',
+    row: 'commit: removes its own pessimistic lock without writing a record',
     given: (s) => s.lock('k', 10, 10),
     when: (s) => s.commit('k', 10, 15),
     result: 'ok',
@@ -39,7 +43,7 @@ const rows: readonly Row[] = [
     result: 'commit-ts-expired min 20',
   },
   {
-    row: 'commit: put',
+    row: 'commit: makes a put visible from commit_ts on',
     given: (s) => s.prewrite('k', 10),
     when: (s) => s.commit('k', 10, 15),
     result: 'ok',
@@ -47,7 +51,7 @@ const rows: readonly Row[] = [
     after: (s) => assert.deepEqual([s.get('k', 14), s.get('k', 15)], [undefined, 'v10']),
   },
   {
-    row: 'commit: delete',
+    row: 'commit: makes a delete visible from commit_ts on',
     given: (s) => {
       s.put('k', 5, 6);
       s.prewrite('k', 10, { op: 'delete' });
@@ -57,7 +61,7 @@ const rows: readonly Row[] = [
     after: (s) => assert.deepEqual([s.get('k', 14), s.get('k', 15)], ['v5', undefined]),
   },
   {
-    row: 'commit: lock-only leaves a record and the value',
+    row: 'commit: a lock-only mutation writes a commit record and keeps the value',
     given: (s) => {
       s.put('k', 5, 6);
       s.prewrite('k', 10, { op: 'lock' });
@@ -67,33 +71,33 @@ const rows: readonly Row[] = [
     after: (s) => assert.deepEqual([s.get('k', 20), s.checkTxnStatus('k', 10, 20)], ['v5', 'committed 15']),
   },
   {
-    row: 'commit: again, idempotent',
+    row: 'commit: succeeds again when repeated',
     given: (s) => s.put('k', 10, 15),
     when: (s) => s.commit('k', 10, 15),
     result: 'ok',
   },
   {
-    row: 'commit: rolled back',
+    row: 'commit: fails after a rollback',
     given: (s) => s.rollback('k', 10),
     when: (s) => s.commit('k', 10, 15),
     result: 'txn-lock-not-found',
   },
-  { row: 'commit: nothing known', when: (s) => s.commit('k', 10, 15), result: 'txn-lock-not-found' },
+  { row: 'commit: fails without a lock or a record', when: (s) => s.commit('k', 10, 15), result: 'txn-lock-not-found' },
   {
-    row: 'commit: other’s lock',
+    row: 'commit: fails if the lock belongs to another transaction',
     given: (s) => s.prewrite('k', 11),
     when: (s) => s.commit('k', 10, 15),
     result: 'txn-lock-not-found',
   },
 
   {
-    row: 'cleanup: alive, in its last millisecond',
+    row: 'cleanup: fails with key-is-locked in the last millisecond of the TTL',
     given: (s) => s.prewrite('k', 10),
     when: (s) => s.cleanup('k', 10, 110),
     result: 'key-is-locked ttl 100',
   },
   {
-    row: 'cleanup: expired',
+    row: 'cleanup: rolls back an expired lock',
     given: (s) => s.prewrite('k', 10),
     when: (s) => s.cleanup('k', 10, 111),
     result: 'ok',
@@ -108,20 +112,25 @@ const rows: readonly Row[] = [
     after: rollbackStands,
   },
   {
-    row: 'cleanup: committed',
+    row: 'cleanup: reports the commit_ts of a committed transaction',
     given: (s) => s.put('k', 10, 12),
     when: (s) => s.cleanup('k', 10, 0),
     result: 'committed 12',
   },
   {
-    row: 'cleanup: rolled back already',
+    row: 'cleanup: succeeds if the transaction is already rolled back',
     given: (s) => s.rollback('k', 10),
     when: (s) => s.cleanup('k', 10, 0),
     result: 'ok',
   },
-  { row: 'cleanup: nothing known', when: (s) => s.cleanup('k', 10, 0), result: 'ok', after: rollbackStands },
   {
-    row: 'cleanup: other’s lock stays',
+    row: 'cleanup: writes a rollback record for an unknown transaction',
+    when: (s) => s.cleanup('k', 10, 0),
+    result: 'ok',
+    after: rollbackStands,
+  },
+  {
+    row: 'cleanup: keeps the lock of another transaction',
     given: (s) => s.prewrite('k', 11),
     when: (s) => s.cleanup('k', 10, 0),
     result: 'ok',
@@ -142,7 +151,7 @@ const rows: readonly Row[] = [
     after: (s) => assert.equal(s.checkTxnStatus('k', 10, 20), 'rolled-back no-action'),
   },
   {
-    row: 'batch rollback: pessimistic lock',
+    row: 'batch rollback: replaces a pessimistic lock with a rollback record',
     given: (s) => s.lock('k', 10, 10),
     when: (s) => s.rollback('k', 10),
     result: 'ok',
@@ -150,13 +159,13 @@ const rows: readonly Row[] = [
     after: rollbackStands,
   },
   {
-    row: 'batch rollback: committed',
+    row: 'batch rollback: reports the commit_ts of a committed transaction',
     given: (s) => s.put('k', 10, 12),
     when: (s) => s.rollback('k', 10),
     result: 'committed 12',
   },
   {
-    row: 'batch rollback: collapses the unprotected one before',
+    row: 'batch rollback: collapses the previous unprotected rollback record',
     given: (s) => {
       s.rollback('k', 8);
       s.rollback('k', 9);
@@ -166,7 +175,7 @@ const rows: readonly Row[] = [
     after: (s) => assert.equal(s.records('s').length, 1),
   },
   {
-    row: 'batch rollback: protected ones are not collapsed',
+    row: 'batch rollback: does not collapse protected rollback records',
     given: (s) => {
       s.cleanup('k', 8, 0);
       s.cleanup('k', 9, 0);
@@ -184,40 +193,40 @@ const rows: readonly Row[] = [
   },
 
   {
-    row: 'check txn status 1: not the primary',
+    row: 'check txn status: fails with primary-mismatch on a secondary key',
     given: (s) => s.prewrite('k', 10, { primary: 'p' }),
     when: (s) => s.checkTxnStatus('k', 10, 200),
     result: 'primary-mismatch',
   },
   {
-    row: 'check txn status 1: pessimistic lock of another primary, resolving a prewrite lock',
+    row: 'check txn status: resolving a prewrite lock rolls back a pessimistic lock with another primary',
     given: (s) => s.lock('k', 10, 10, { primary: keyOf('p') }),
     when: (s) => s.checkTxnStatus('k', 10, 200),
     result: 'rolled-back lock-not-exist-rollback',
     lock: '',
   },
   {
-    row: 'check txn status 1: … resolving a pessimistic lock',
+    row: 'check txn status: resolving a pessimistic lock fails on a pessimistic lock with another primary',
     given: (s) => s.lock('k', 10, 10, { primary: keyOf('p') }),
     when: (s) => s.checkTxnStatus('k', 10, 200, { resolvingPessimisticLock: true }),
     result: 'primary-mismatch',
     lock: 'pessimistic 10 ttl 100',
   },
   {
-    row: 'check txn status 2: async commit is never expired here',
+    row: 'check txn status: an expired async-commit lock is reported as alive, with its secondaries',
     given: (s) => s.prewrite('k', 10, { secondaries: [keyOf('x'), keyOf('y')] }),
     when: (s) => s.checkTxnStatus('k', 10, 900),
     result: 'alive no-action secondaries x+y',
   },
   {
-    row: 'check txn status 2: unless forced to decide',
+    row: 'check txn status: forceSyncCommit rolls back an expired async-commit lock',
     given: (s) => s.prewrite('k', 10, { secondaries: [keyOf('x')] }),
     when: (s) => s.checkTxnStatus('k', 10, 900, { forceSyncCommit: true }),
     result: 'rolled-back ttl-expire-rollback',
     lock: '',
   },
   {
-    row: 'check txn status 3: a lock taken with conflict after its transaction committed',
+    row: 'check txn status: reports the commit although the key was locked again with conflict afterwards',
     given: (s) => {
       s.put('k', 10, 12);
       s.lock('k', 10, 11, { allowLockWithConflict: true });
@@ -227,7 +236,7 @@ const rows: readonly Row[] = [
     lock: '',
   },
   {
-    row: 'check txn status 4: expired pessimistic lock, resolving a pessimistic lock',
+    row: 'check txn status: resolving a pessimistic lock removes an expired one without a rollback record',
     given: (s) => s.lock('k', 10, 10),
     when: (s) => s.checkTxnStatus('k', 10, 111, { resolvingPessimisticLock: true }),
     result: 'nothing ttl-expire-pessimistic-rollback',
@@ -235,7 +244,7 @@ const rows: readonly Row[] = [
     after: (s) => assert.equal(s.records('s').length, 0),
   },
   {
-    row: 'check txn status 5: expired',
+    row: 'check txn status: rolls back an expired prewrite lock',
     given: (s) => s.prewrite('k', 10),
     when: (s) => s.checkTxnStatus('k', 10, 111),
     result: 'rolled-back ttl-expire-rollback',
@@ -243,21 +252,21 @@ const rows: readonly Row[] = [
     after: rollbackStands,
   },
   {
-    row: 'check txn status 5: expired pessimistic primary, resolving a prewrite lock',
+    row: 'check txn status: resolving a prewrite lock rolls back an expired pessimistic primary',
     given: (s) => s.lock('k', 10, 10),
     when: (s) => s.checkTxnStatus('k', 10, 111),
     result: 'rolled-back ttl-expire-rollback',
     after: rollbackStands,
   },
   {
-    row: 'check txn status 6: pushed above the reader, or to the present',
+    row: 'check txn status: pushes min_commit_ts to current_ts if that is later than the reader',
     given: (s) => s.prewrite('k', 10, { minCommitTs: ts(11) }),
     when: (s) => s.checkTxnStatus('k', 10, 50, { callerStartTs: ts(30) }),
     result: 'alive min-commit-ts-pushed',
     lock: 'put 10 ttl 100 min 50',
   },
   {
-    row: 'check txn status 6: above the reader when that is later',
+    row: 'check txn status: pushes min_commit_ts above the reader if that is later than current_ts',
     given: (s) => s.prewrite('k', 10, { minCommitTs: ts(11) }),
     when: (s) => s.checkTxnStatus('k', 10, 20, { callerStartTs: ts(30) }),
     result: 'alive min-commit-ts-pushed',
@@ -265,7 +274,7 @@ const rows: readonly Row[] = [
     after: (s) => assert.equal(s.commit('k', 10, 30), 'commit-ts-expired min 30+1'),
   },
   {
-    row: 'check txn status 6: a large value is not written again at once',
+    row: 'check txn status: delays the push of min_commit_ts for a lock with a large value',
     given: (s) => s.prewrite('k', 10, { minCommitTs: ts(11), value: 'v'.repeat(1 << 20) }),
     when: (s) => s.checkTxnStatus('k', 10, 50, { callerStartTs: ts(30) }),
     result: 'alive no-action',
@@ -273,33 +282,33 @@ const rows: readonly Row[] = [
     after: (s) => assert.equal(s.checkTxnStatus('k', 10, 90, { callerStartTs: ts(30) }), 'alive min-commit-ts-pushed'),
   },
   {
-    row: 'check txn status 6: no promise to push',
+    row: 'check txn status: does not push a lock without min_commit_ts',
     given: (s) => s.prewrite('k', 10),
     when: (s) => s.checkTxnStatus('k', 10, 50, { callerStartTs: ts(30) }),
     result: 'alive no-action',
     lock: 'put 10 ttl 100',
   },
   {
-    row: 'check txn status 7: pushed far enough already',
+    row: 'check txn status: keeps a min_commit_ts that is already above the reader',
     given: (s) => s.prewrite('k', 10, { minCommitTs: ts(40) }),
     when: (s) => s.checkTxnStatus('k', 10, 50, { callerStartTs: ts(30) }),
     result: 'alive min-commit-ts-pushed',
     lock: 'put 10 ttl 100 min 40',
   },
   {
-    row: 'check txn status 7: a reader of the latest',
+    row: 'check txn status: reports the lock as pushed to a reader at the maximum timestamp',
     given: (s) => s.prewrite('k', 10),
     when: (s) => s.checkTxnStatus('k', 10, 50, { callerStartTs: MAX_TS }),
     result: 'alive min-commit-ts-pushed',
   },
   {
-    row: 'check txn status 8: alive',
+    row: 'check txn status: reports a lock within its TTL as alive',
     given: (s) => s.prewrite('k', 10),
     when: (s) => s.checkTxnStatus('k', 10, 110),
     result: 'alive no-action',
   },
   {
-    row: 'check txn status 9: committed, in history',
+    row: 'check txn status: finds a commit below many newer versions',
     given: (s) => {
       s.put('k', 10, 12);
       for (let at = 20; at < 300; at += 2) s.put('k', at, at + 1);
@@ -308,24 +317,24 @@ const rows: readonly Row[] = [
     result: 'committed 12',
   },
   {
-    row: 'check txn status 10: rolled back',
+    row: 'check txn status: reports an existing rollback',
     given: (s) => s.rollback('k', 10),
     when: (s) => s.checkTxnStatus('k', 10, 20),
     result: 'rolled-back no-action',
   },
   {
-    row: 'check txn status 11: unknown, asked not to decide',
+    row: 'check txn status: fails for an unknown transaction without rollbackIfNotExist',
     when: (s) => s.checkTxnStatus('k', 10, 20, { rollbackIfNotExist: false }),
     result: 'txn-not-found',
   },
   {
-    row: 'check txn status 12: unknown, resolving a pessimistic lock',
+    row: 'check txn status: resolving a pessimistic lock writes nothing for an unknown transaction',
     when: (s) => s.checkTxnStatus('k', 10, 20, { resolvingPessimisticLock: true }),
     result: 'nothing lock-not-exist-do-nothing',
     after: (s) => assert.equal(s.prewrite('k', 10), 'ok'),
   },
   {
-    row: 'check txn status 13: unknown',
+    row: 'check txn status: writes a rollback record for an unknown transaction',
     when: (s) => s.checkTxnStatus('k', 10, 20),
     result: 'rolled-back lock-not-exist-rollback',
     after: rollbackStands,
@@ -347,7 +356,7 @@ const rows: readonly Row[] = [
     result: 'locked k+l',
   },
   {
-    row: 'check secondary locks: a pessimistic lock cannot be committed any more',
+    row: 'check secondary locks: rolls back a pessimistic lock',
     given: (s) => s.lock('k', 10, 10),
     when: (s) => s.checkSecondaries(['k'], 10),
     result: 'rolled-back',
@@ -355,7 +364,7 @@ const rows: readonly Row[] = [
     after: rollbackStands,
   },
   {
-    row: 'check secondary locks: committed',
+    row: 'check secondary locks: reports the commit_ts if one key is committed',
     given: (s) => {
       s.prewrite('j', 10);
       s.put('k', 10, 12);
@@ -364,13 +373,13 @@ const rows: readonly Row[] = [
     result: 'committed 12',
   },
   {
-    row: 'check secondary locks: rolled back',
+    row: 'check secondary locks: reports an existing rollback',
     given: (s) => s.rollback('k', 10),
     when: (s) => s.checkSecondaries(['k'], 10),
     result: 'rolled-back',
   },
   {
-    row: 'check secondary locks: nothing known',
+    row: 'check secondary locks: rolls back if a key has no lock or record of the transaction',
     given: (s) => s.prewrite('k', 11),
     when: (s) => s.checkSecondaries(['k'], 10),
     result: 'rolled-back',
@@ -379,14 +388,14 @@ const rows: readonly Row[] = [
   },
 
   {
-    row: 'resolve lock: commits',
+    row: 'resolve lock: commits the lock when given a commit_ts',
     given: (s) => s.prewrite('k', 10),
     when: (s) => s.resolve('k', 10, 12),
     result: 'ok',
     after: (s) => assert.equal(s.get('k', 12), 'v10'),
   },
   {
-    row: 'resolve lock: rolls back',
+    row: 'resolve lock: rolls the lock back when commit_ts is 0',
     given: (s) => s.prewrite('k', 10),
     when: (s) => s.resolve('k', 10, 0),
     result: 'ok',
@@ -394,22 +403,26 @@ const rows: readonly Row[] = [
     after: rollbackStands,
   },
   {
-    row: 'resolve lock: no lock of that transaction, nothing to do',
+    row: 'resolve lock: keeps the lock of another transaction',
     given: (s) => s.prewrite('k', 11),
     when: (s) => s.resolve('k', 10, 12),
     result: 'ok',
     lock: 'put 11 ttl 100',
   },
-  { row: 'resolve lock: commit_ts not above start_ts', when: (s) => s.resolve('k', 10, 9), result: 'invalid-txn-tso' },
   {
-    row: 'resolve lock: pessimistic lock of a committed transaction',
+    row: 'resolve lock: fails if commit_ts is not above start_ts',
+    when: (s) => s.resolve('k', 10, 9),
+    result: 'invalid-txn-tso',
+  },
+  {
+    row: 'resolve lock: removes the pessimistic lock of a committed transaction',
     given: (s) => s.lock('k', 10, 10),
     when: (s) => s.resolve('k', 10, 12),
     result: 'ok',
     lock: '',
   },
   {
-    row: 'resolve lock: a lock that came again after the commit, with a later promise, goes without another version',
+    row: 'resolve lock: removes a lock that was prewritten again after its commit with a later min_commit_ts',
     given: (s) => {
       s.put('k', 10, 12);
       s.prewrite('k', 10, {
@@ -437,7 +450,7 @@ for (const row of rows) {
   });
 }
 
-test('a late commit below a newer version goes to its place in history', () => {
+test('a late commit below a newer version is read in commit_ts order', () => {
   const space = new KeySpace();
   space.put('k', 5, 6);
   space.put('k', 20, 21, { skipConstraintCheck: true });

@@ -86,7 +86,7 @@ async function run(seed: number): Promise<number> {
   return transfers;
 }
 
-test('transfers under power cuts keep the sum', async () => {
+test('bank transfers keep the total balance across power cuts', async () => {
   let transfers = 0;
   for (let seed = 1; seed <= 6; seed++) transfers += await run(seed);
   assert.ok(transfers > 200, `${transfers} transfers`);

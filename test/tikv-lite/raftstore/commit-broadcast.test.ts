@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { realEnv } from '../../../base/index.ts';
 import { CommitBroadcast } from '../../../tikv-lite/raftstore/commit-broadcast.ts';
 
-test('commits are announced once, when the entries have ceased', () => {
+test('the commit index is broadcast once, after new entries have stopped', () => {
   const alarms: (() => void)[] = [];
   const after = (_: number, callback: () => void) => {
     alarms.push(callback);

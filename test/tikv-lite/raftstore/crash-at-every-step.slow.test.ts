@@ -83,13 +83,13 @@ async function crashAfter(seed: number, steps: number, padding: number): Promise
   return total;
 }
 
-test('nothing acknowledged is lost, wherever the power is cut', async () => {
+test('a power cut at any step loses no acknowledged write', async () => {
   let acknowledged = 0;
   for (let steps = 0; steps < 240; steps += 2) acknowledged += await crashAfter(1000 + steps, steps, 8);
   assert.ok(acknowledged > 500, `the runs did something: ${acknowledged} proposals`);
 });
 
-test('nor while segments roll and the log is truncated behind the engine', async () => {
+test('a power cut during segment rotation and log truncation loses no acknowledged write', async () => {
   let acknowledged = 0;
   for (let run = 0; run < 24; run++) acknowledged += await crashAfter(5000 + run, 60 + run * 37, 9000);
   assert.ok(acknowledged > 1000, `the runs did something: ${acknowledged} proposals`);

@@ -24,7 +24,7 @@ async function untilAccepted(world: SimulatedWorld, propose: () => Promise<void>
   assert.fail('the store never recovered');
 }
 
-test('an engine out of space: reads go on, writes are refused, and come back with the space', async () => {
+test('an engine out of space serves reads, and rejects writes until space is freed', async () => {
   const world = new SimulatedWorld(1);
   const machine = world.machine('store');
   const memory = new CrashableEngine();
@@ -47,7 +47,7 @@ test('an engine out of space: reads go on, writes are refused, and come back wit
   await world.settle(store.close());
 });
 
-test('whoever proposes while the engine fails is answered, and told the truth', async () => {
+test('each proposal during an engine failure is either accepted and visible, or rejected and absent', async () => {
   const world = new SimulatedWorld(5);
   const machine = world.machine('store');
   const engine = new FaultEngine(new CrashableEngine());
@@ -92,7 +92,7 @@ test('a power cut while the engine is out of space loses nothing', async () => {
   assert.equal(Buffer.from(again.regions[0]?.read().get(keyOf('d1')) ?? []).toString(), 'in the log only');
 });
 
-test('a log out of space: everything accepted is durable, the rest is refused, and it comes back', async () => {
+test('a Raft log out of space keeps all accepted writes, and rejects others until space is freed', async () => {
   const world = new SimulatedWorld(3);
   const machine = world.machine('store');
   const memory = new CrashableEngine();
@@ -129,7 +129,7 @@ test('a log out of space: everything accepted is durable, the rest is refused, a
   await world.settle(again.close());
 });
 
-test('a log device that fails stops the store, and says so', async () => {
+test('after an I/O error on the Raft log, proposals fail with store-failed', async () => {
   const world = new SimulatedWorld(4);
   const machine = world.machine('store');
   const memory = new CrashableEngine();

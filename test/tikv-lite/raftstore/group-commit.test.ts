@@ -20,7 +20,7 @@ function turnsWaited(turnsMs: readonly number[]): number {
   );
 }
 
-test('a group waits for the first idle turn, and little longer than a millisecond for that', () => {
+test('a group commit waits until the event loop is idle, but not much longer than a millisecond', () => {
   assert.equal(turnsWaited([0.01, 0.2]), 1);
   assert.equal(turnsWaited([0.2, 0.2, 0.01, 0.2]), 3);
   assert.equal(turnsWaited([0.4, 0.4, 0.4, 0.4, 0.4]), 4);
@@ -53,7 +53,7 @@ test('replicated proposals wait until the event loop is idle, four have gathered
   assert.deepEqual([propose(0.01, 0), propose(1, 1), propose(1, 0)], [1, 3, 8]);
 });
 
-test('a lone writer on a busy event loop rarely waits, and groups form again when other writers appear', () => {
+test('a single writer on a busy event loop rarely waits, and group commit resumes when more writers appear', () => {
   const propose = openGate();
   const delayed = (others: number) => Array.from({ length: 100 }, () => propose(1, others)).filter(Boolean).length;
   assert.equal(delayed(0), 7);

@@ -24,7 +24,7 @@ async function runAndKill(directory: string, first: number, count: number): Prom
   return output.slice(0, output.lastIndexOf('\n')).split('\n').map(Number);
 }
 
-test('after kill -9 everything acknowledged is there', async () => {
+test('all acknowledged writes survive kill -9', async () => {
   const directory = await temporaryDirectory();
   const acknowledged: number[] = [];
   for (const count of [50, 1500, 3000]) {

@@ -30,6 +30,6 @@ async function askToLead(atMs: number): Promise<void> {
   await cluster.until('the follower has it all', () => contents().length === WRITES);
 }
 
-test('a follower can be asked to lead while its log is cut off and a group is written', async () => {
+test('a leader transfer is safe while the target truncates its log during a group commit', async () => {
   for (let moment = 1; moment <= MOMENTS; moment++) await askToLead(moment);
 });

@@ -43,7 +43,7 @@ async function onlySegmentWithRecords(directory: string): Promise<string> {
   return join(directory, first);
 }
 
-test('entries, hard states and truncation points of several regions come back', async () => {
+test('entries, hard states and truncation points of several regions survive reopening the log', async () => {
   const directory = await temporaryDirectory();
   const log = await open(directory.path);
   await log.write([
@@ -68,7 +68,7 @@ test('entries, hard states and truncation points of several regions come back', 
   await directory.remove();
 });
 
-test('wherever the last write is torn, what was durable before it is there', async () => {
+test('a last write torn at any offset leaves the earlier records intact', async () => {
   const directory = await temporaryDirectory();
   const log = await open(directory.path);
   await log.write([{ kind: 'entries', regionId: ONE, entries: entries(1, 1, 3) }]);
@@ -97,7 +97,7 @@ test('wherever the last write is torn, what was durable before it is there', asy
   await directory.remove();
 });
 
-test('damage before durable records is refused, and nothing is changed', async () => {
+test('a log with damage before durable records fails to open and is left unchanged', async () => {
   const directory = await temporaryDirectory();
   const log = await open(directory.path);
   await log.write([{ kind: 'entries', regionId: ONE, entries: entries(1, 1, 3) }]);
@@ -122,7 +122,7 @@ test('damage before durable records is refused, and nothing is changed', async (
   await directory.remove();
 });
 
-test('a full segment whose tail vanished is noticed by its successor', async () => {
+test('a log fails to open as corrupt if an earlier segment has lost its tail', async () => {
   const directory = await temporaryDirectory();
   const log = await open(directory.path);
   for (let index = 1; index <= 30; index++) {
@@ -138,7 +138,7 @@ test('a full segment whose tail vanished is noticed by its successor', async () 
   await directory.remove();
 });
 
-test('segments go when all they hold is truncated, their files serve again, and states survive', async () => {
+test('fully truncated segments are recycled, and their hard states are preserved', async () => {
   const directory = await temporaryDirectory();
   const log = await open(directory.path);
   await log.write([{ kind: 'hard-state', regionId: TWO, hardState: { term: 9, vote: 1, commit: 0 } }]);
@@ -163,7 +163,7 @@ test('segments go when all they hold is truncated, their files serve again, and 
   await directory.remove();
 });
 
-test('a truncation point written again may stand in front of entries whose predecessors are gone', async () => {
+test('the log reopens if a rewritten truncation point precedes entries whose predecessors were dropped', async () => {
   const directory = await temporaryDirectory();
   const log = await open(directory.path);
   await log.write([
@@ -192,7 +192,7 @@ for (const { replacedFrom, truncated } of [
   { replacedFrom: 23, truncated: 26 },
   { replacedFrom: 26, truncated: 25 },
 ]) {
-  test(`of a run replaced from ${replacedFrom} on, a dropped segment may have held all but the end`, async () => {
+  test(`the log reopens if entries were overwritten from ${replacedFrom} and the segment of the first ones was dropped`, async () => {
     const directory = await temporaryDirectory();
     const log = await open(directory.path);
     await log.write([
@@ -219,7 +219,7 @@ for (const { replacedFrom, truncated } of [
   });
 }
 
-test('entries that stand on nothing are damage', async () => {
+test('entries without a predecessor or a truncation point are reported as corruption', async () => {
   const directory = await temporaryDirectory();
   const log = await open(directory.path);
   log.region(ONE).truncate(7, 1);
@@ -229,7 +229,7 @@ test('entries that stand on nothing are damage', async () => {
   await directory.remove();
 });
 
-test('a group larger than a segment is spread over several', async () => {
+test('a write larger than a segment is spread over several segments', async () => {
   const directory = await temporaryDirectory();
   const log = await open(directory.path);
   await log.write([{ kind: 'entries', regionId: ONE, entries: entries(1, 1, 9, 60_000) }]);
@@ -241,7 +241,7 @@ test('a group larger than a segment is spread over several', async () => {
   await directory.remove();
 });
 
-test('a segment can be read by humans', async () => {
+test('dumpSegment prints the records of a segment as readable text', async () => {
   const directory = await temporaryDirectory();
   const log = await open(directory.path);
   const data = encodeWrite(1, [
@@ -264,7 +264,7 @@ test('a segment can be read by humans', async () => {
   await directory.remove();
 });
 
-test('a log that moved on to a segment and lost all of it goes on there, with a link', async () => {
+test('a log whose newest segment lost all its records accepts new writes and reopens', async () => {
   const world = new SimulatedWorld(1);
   const { disk } = world.machine('store');
   const options = { disk, directory: '/raft', segmentBytes: SEGMENT_BYTES };
@@ -288,7 +288,7 @@ test('a log that moved on to a segment and lost all of it goes on there, with a 
   assert.equal(again.region(ONE).termAt(last), 2);
 });
 
-test('the larger a checkpoint is, the smaller an entry has to be to find its place beside the next one', async () => {
+test('a larger checkpoint lowers the maximum entry size, so that both fit into a segment', async () => {
   const directory = await temporaryDirectory();
   const log = await open(directory.path);
   await log.write(checkpointItems([]));

@@ -7,11 +7,11 @@ import { fc } from '../../support/fast-check.ts';
 const unit = fc.constantFrom('\0', '\x01', 'a', '\xf6', '\xf7', '\xf9', '\xfe', '\xff');
 const key = (maxLength: number) => fc.string({ unit, maxLength }).map((text) => text as Key);
 
-test('a user key is its own lower bound', () => {
+test('a user key round-trips through the region key encoding', () => {
   fc.assert(fc.property(key(20), (user) => userKeyAtOrAfter(regionKeyOf(user)) === user));
 });
 
-test('any bytes among the region keys divide the user keys in the same place', () => {
+test('an arbitrary region boundary divides user keys and their encoded forms identically', () => {
   fc.assert(
     fc.property(key(30), key(20), (boundary, user) => {
       const bound = userKeyAtOrAfter(boundary);
@@ -21,7 +21,7 @@ test('any bytes among the region keys divide the user keys in the same place', (
   );
 });
 
-test('a boundary close to a user key falls on the right side of it', () => {
+test('a boundary that nearly equals an encoded key compares the same way after decoding', () => {
   const change = fc.tuple(fc.nat(40), unit);
   fc.assert(
     fc.property(key(20), change, fc.nat(40), (user, [at, byte], length) => {

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { StallTolerantClock } from '../../../tikv-lite/raftstore/stall-tolerant-clock.ts';
 
-test('time passes as it does while the store has its turns, and hardly while it has none', () => {
+test('the clock follows real time while it is ticked, and advances only 200 ms across a stall', () => {
   let nowMs = 5000;
   const clock = new StallTolerantClock(() => nowMs);
   const beganMs = clock.nowMs;

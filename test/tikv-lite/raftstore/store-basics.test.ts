@@ -15,7 +15,7 @@ import { noTransport } from '../../../tikv-lite/raftstore/transport.ts';
 import { put, readable, remove } from '../kv/engine-conformance.ts';
 import { temporaryDirectory } from '../kv/temporary-directory.ts';
 
-test('a proposal is visible when it resolves, and its effect ran in the same turn', async () => {
+test('a write is visible in its apply callback and when its proposal resolves', async () => {
   const directory = await temporaryDirectory();
   const store = await openStore(realEnv, { directory: directory.path });
   const region = store.regionOf(keyOf('k'));
@@ -62,7 +62,7 @@ test('observers see leadership before reads succeed, and every write', async () 
   await directory.remove();
 });
 
-test('everything is there after an orderly restart, and nothing is replayed', async () => {
+test('a clean restart keeps all data and replays no entries', async () => {
   const directory = await temporaryDirectory();
   const first = await openStore(realEnv, { directory: directory.path });
   for (let i = 0; i < 50; i++) await first.regions[0]?.propose([put(keyOf(`d${i}`), `${i}`)]);
@@ -78,7 +78,7 @@ test('everything is there after an orderly restart, and nothing is replayed', as
   await directory.remove();
 });
 
-test('a second process is refused by name of the directory', async () => {
+test('opening a store that is in use fails with an error that names the directory', async () => {
   const directory = await temporaryDirectory();
   const store = await openStore(realEnv, { directory: directory.path });
   await assert.rejects(
@@ -106,7 +106,7 @@ test('a directory of a newer format is refused untouched', async () => {
   await directory.remove();
 });
 
-test('a store without others takes longer entries than fit into a log segment, between small ones, and finds them again', async () => {
+test('a standalone store accepts entries larger than a log segment, and keeps them across a restart', async () => {
   const directory = await temporaryDirectory();
   const value = randomBytes(20 << 20);
   const store = await openStore(realEnv, { directory: directory.path });
@@ -125,7 +125,7 @@ test('a store without others takes longer entries than fit into a log segment, b
   await directory.remove();
 });
 
-test('an entry above the limit is refused, one below is taken', async () => {
+test('a Raft entry above the size limit is rejected, and one below it is accepted', async () => {
   const directory = await temporaryDirectory();
   const transport = { ...noTransport };
   const store = await openStore(realEnv, { directory: directory.path, transport });

@@ -64,7 +64,7 @@ test('a store that has lost acknowledged entries fails with the remedy, and name
   assert.equal(store.region(FIRST_REGION)?.leader, undefined);
 });
 
-test('a busy event loop does not make a disk slow', () => {
+test('a busy event loop is not reported as a slow disk', () => {
   const time = { nowMs: 0, idleMs: 0 };
   const latency = new SyncLatency({ monotonicMs: () => time.nowMs, idleMs: () => time.idleMs });
   const sync = (idleMs: number): void => {
@@ -80,7 +80,7 @@ test('a busy event loop does not make a disk slow', () => {
   assert.equal(latency.isSlow([2, 300]), false, 'it is not slower than most');
 });
 
-test('a trouble that keeps returning lasts longer each time', () => {
+test('a recurring store fault stays reported twice as long each time, until a quiet minute resets that', () => {
   const trouble = new Hysteresis(0);
   let nowMs = 0;
   const lasts = (): number => {

@@ -12,7 +12,7 @@ import { openNetworkedCluster } from './network.ts';
 const BOUNDLESS = 2n ** 64n - 1n;
 const SOON = { timeoutMs: 5000 };
 
-test('a lock of a transaction without a bound of size and time is told to whom it is in the way', async (context) => {
+test('a lock with a huge TTL and transaction size is reported by get, scanLock and checkTxnStatus', async (context) => {
   const cluster = await openNetworkedCluster(context, 1);
   const service = cluster.nodes[0]!.channel.client(tikvpb.TikvDefinition);
   const region = cluster.nodes[0]!.node.store.regionOf(keyOf('a'))!;

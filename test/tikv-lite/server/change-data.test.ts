@@ -26,7 +26,9 @@ async function write(
   await txn.commit();
 }
 
-test('a cluster is followed over the network', { timeout: 60_000 }, async (context) => {
+test('a change feed over gRPC delivers the commits of a cluster and resumes after leader changes', {
+  timeout: 60_000,
+}, async (context) => {
   const cluster = await openNetworkedCluster(context, 3);
   const { storage, driver, nodes } = cluster;
   const { clock, timers } = realEnv;
@@ -56,7 +58,7 @@ test('a cluster is followed over the network', { timeout: 60_000 }, async (conte
   assert.equal(folding.told.length, 6);
 });
 
-test('large transactions come ahead of their commit, with all that small ones have', {
+test('a change feed over gRPC delivers a large transaction with values, old values and statement order', {
   timeout: 60_000,
 }, async (context) => {
   const cluster = await openNetworkedCluster(context, 1);
@@ -86,7 +88,9 @@ test('large transactions come ahead of their commit, with all that small ones ha
   assert.deepEqual(parts('row4999'), ['row4999', undefined, 5000]);
 });
 
-test('requests of others', { timeout: 60_000 }, async (context) => {
+test('EventFeed serves a plain cdcpb client, and reports a wrong cluster, epoch or region', {
+  timeout: 60_000,
+}, async (context) => {
   const cluster = await openNetworkedCluster(context, 1);
   await write(cluster, { row1: 'a' });
   await write(cluster, { row1: 'b' });

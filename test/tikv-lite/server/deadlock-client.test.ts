@@ -26,7 +26,7 @@ async function openClient(context: TestContext, handle: DeadlockHandler): Promis
   return client;
 }
 
-test('each question has its answer; the one that closes a cycle is told the cycle', async (context) => {
+test('the remote deadlock detector replies to each request, and returns the cycle to the one that closes it', async (context) => {
   const detector = new DeadlockDetector();
   const client = await openClient(context, ({ kind, edge: { waiter, holder, key } }) => {
     if (kind === 'detect') return detector.wait(waiter, holder, key);
@@ -44,7 +44,7 @@ test('each question has its answer; the one that closes a cycle is told the cycl
   assert.equal(await client.ask(DETECTOR, { kind: 'detect', edge: edge(3n, 1n) }), undefined);
 });
 
-test('a store that is not the detector says so, and may become it', async (context) => {
+test('a store rejects deadlock detection requests until it becomes the detector', async (context) => {
   let isDetector = false;
   const client = await openClient(context, () => {
     if (!isDetector) throw new Error('this store is not the deadlock detector');

@@ -54,7 +54,7 @@ const regionErrors: readonly (readonly [RegionErrorKind, RegionErrorDetails?])[]
 ];
 
 for (const [kind, details = {}] of regionErrors) {
-  test(`region error ${kind}${Object.keys(details).map((each) => ` with ${each}`)}`, () => {
+  test(`region error ${kind}${Object.keys(details).map((each) => ` with ${each}`)} round-trips through protobuf`, () => {
     const sent = new RegionError(kind, REGION, `it is ${kind}`, details);
     const received = regionErrorFromProto(
       errorpb.Error.decode(encodeMessage(errorpb.Error, regionErrorToProto(sent))),
@@ -67,7 +67,7 @@ for (const [kind, details = {}] of regionErrors) {
   });
 }
 
-test('a region error of a kind nobody knows is waited out', () => {
+test('an unknown region error is decoded as server-is-busy', () => {
   const { kind } = regionErrorFromProto(errorpb.Error.create({ message: 'something new' }), REGION);
   assert.equal(kind, 'server-is-busy');
 });
@@ -101,13 +101,13 @@ const keyErrors: readonly KeyError[] = [
 ];
 
 for (const error of keyErrors) {
-  test(`key error ${error.kind}`, () => {
+  test(`key error ${error.kind} round-trips through protobuf`, () => {
     const bytes = encodeMessage(kvrpcpb.KeyError, keyErrorToProto(error));
     assert.deepEqual(keyErrorFromProto(kvrpcpb.KeyError.decode(bytes)), error);
   });
 }
 
-test('an abort of another store is an invalid request', () => {
+test('a key error with an unrecognized abort text is decoded as invalid-request', () => {
   const error = kvrpcpb.KeyError.create({ abort: 'Txn(Mvcc(PessimisticLockNotFound))' });
   assert.deepEqual(keyErrorFromProto(error), { kind: 'invalid-request', message: error.abort });
 });
@@ -124,7 +124,7 @@ const statuses: readonly TxnStatus[] = [
 ];
 
 for (const status of statuses) {
-  test(`a transaction that is ${status.kind}${status.kind === 'committed' ? '' : `, ${status.action}`}`, () => {
+  test(`a transaction status round-trips through protobuf: ${status.kind}${status.kind === 'committed' ? '' : `, ${status.action}`}`, () => {
     const bytes = encodeMessage(kvrpcpb.CheckTxnStatusResponse, txnStatusToProto(status));
     const reply = kvrpcpb.CheckTxnStatusResponse.decode(bytes);
     assert.deepEqual(txnStatusFromProto(reply, keyOf('p'), 5n as Ts), status);

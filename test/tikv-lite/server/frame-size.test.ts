@@ -21,7 +21,7 @@ function frames(...sizes: readonly number[]): number[] {
   return counts;
 }
 
-test('a frame ends where the values in it get long, and holds at least one message', () => {
+test('messages are divided into frames by value size, with at least one message per frame', () => {
   assert.deepEqual(frames(0, 0, 0, 0, 0), [5]);
   assert.deepEqual(frames(1, 1, 1, 1, 1), [4, 1]);
   assert.deepEqual(frames(5, 0, 6, 1, 5), [1, 1, 1, 1, 1]);

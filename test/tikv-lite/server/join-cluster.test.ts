@@ -20,7 +20,7 @@ async function aDriver(world: SimulatedWorld): Promise<PlacementDriver> {
   return await world.settle(PlacementDriver.open({ env: world.machine('pd'), directory: '/pd' }));
 }
 
-test('of three stores that start together one makes the cluster, and all ids differ', async () => {
+test('of three stores that start together exactly one bootstraps the cluster, and all store ids differ', async () => {
   const world = new SimulatedWorld(21);
   const driver = await aDriver(world);
   const hosts = ['a', 'b', 'c'];
@@ -52,7 +52,7 @@ function answersWhile(isAlive: () => boolean, pd: PdClient): PdClient {
   });
 }
 
-test('a store that is cut off on the way goes on with the same identity', async () => {
+test('a store that crashes while joining resumes with the same identity', async () => {
   for (let crashAfterMs = 0; crashAfterMs < 40; crashAfterMs++) {
     const world = new SimulatedWorld(crashAfterMs);
     const driver = await aDriver(world);
@@ -73,7 +73,7 @@ test('a store that is cut off on the way goes on with the same identity', async 
   }
 });
 
-test('a directory of another cluster is refused; a finished join leaves nothing behind', async () => {
+test('a directory of another cluster is rejected, and a completed join removes the JOIN file', async () => {
   const world = new SimulatedWorld(3);
   const machine = world.machine('a');
   const driver = await aDriver(world);

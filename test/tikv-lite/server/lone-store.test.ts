@@ -67,7 +67,7 @@ async function rowsIn(storage: LocalStorage): Promise<number> {
   }
 }
 
-test('timestamps are answered at once', async () => {
+test('a standalone store returns timestamps synchronously', async () => {
   const host = new Host(1);
   const { lone } = await host.open();
   assert.equal(typeof lone.pd.getTs(), 'bigint');
@@ -92,7 +92,7 @@ test('regions that grow are split, and merged again when they are small and old'
   assert.equal(await host.world.settle(rowsIn(second.storage)), 1000);
 });
 
-test('a region stays whole however large it gets, unless a size is asked for', async () => {
+test('a standalone store splits by size only if a split size other than the default is configured', async () => {
   const host = new Host(5);
   const estimate = host.memory.approximateSizeBytes.bind(host.memory);
   // A megabyte passes for a gigabyte.
@@ -111,7 +111,7 @@ test('a region stays whole however large it gets, unless a size is asked for', a
   }
 });
 
-test('load alone splits nothing', async () => {
+test('a standalone store does not split hot regions', async () => {
   const host = new Host(3);
   const { lone, storage } = await host.open({ schedule: { hotRegionSplitLoad: 1, hotRegionCacheHits: 1 } });
   await host.write(storage, 0, 100);
@@ -122,7 +122,7 @@ test('load alone splits nothing', async () => {
   assert.equal(lone.node.store.regions.length, 1);
 });
 
-test('a store from before there was a driver is taken over with its regions and data', async () => {
+test('a store directory from before the embedded PD opens with its regions and data, and reuses no id', async () => {
   const host = new Host(4);
   const { machine, world, memory } = host;
   const { clock, disk } = machine;

@@ -88,7 +88,7 @@ class Machines {
 
 const keys = (...texts: readonly string[]): Key[] => texts.map((text) => regionKeyOf(keyOf(text)));
 
-test('regions whose majority is lost are named, and go on from the replica that is left', async () => {
+test('unsafe recovery lists the regions without a quorum and restores them from the surviving replica', async () => {
   const machines = await Machines.start(61, 3);
   const { cluster } = machines;
   await cluster.world.settle(machines.driver.splitRegions(keys('c', 'f')));
@@ -133,7 +133,7 @@ test('regions whose majority is lost are named, and go on from the replica that 
   assert.throws(() => machines.driver.recovery.losses([1 as StoreId]), /store 1 is alive/);
 });
 
-test('where nothing is left an empty region begins, and another driver finishes what one began', async () => {
+test('unsafe recovery replaces a region without replicas by an empty one, also across a PD restart', async () => {
   const machines = await Machines.start(62, 3);
   const { cluster } = machines;
   const [cut] = keys('m');

@@ -45,7 +45,7 @@ async function start(seed: number) {
 
 const keys = (...texts: readonly string[]): Key[] => texts.map((text) => regionKeyOf(keyOf(text)));
 
-test('regions are split on demand, known to the driver at once, and their leaders spread over the stores', async () => {
+test('requested splits are reported to PD at once, and the new leaders are balanced across the stores', async () => {
   const { cluster, world, driver } = await start(51);
   await cluster.untilLed(FIRST_REGION);
   await cluster.until('the driver knows the peers', () => driver.getRegion('' as Key)?.region.peers.length === 3);
@@ -67,7 +67,7 @@ test('regions are split on demand, known to the driver at once, and their leader
   }
 });
 
-test('a store that comes back is heard again, and one that leads nothing tells of itself', async () => {
+test('stores send heartbeats to PD even without leaders, and resume them after a restart', async () => {
   const { cluster, world, driver, startNode } = await start(52);
   await cluster.untilLed(FIRST_REGION);
   await world.run(12_000);
@@ -86,7 +86,7 @@ test('a store that comes back is heard again, and one that leads nothing tells o
   await cluster.until('it is heard again', () => heardAt(leader) > before);
 });
 
-test('an instruction for another epoch or another leader is ignored', async () => {
+test('a split request is rejected for a stale epoch, on a follower, or for an unknown region', async () => {
   const { cluster, world, driver, workers } = await start(53);
   const admin = await cluster.untilLed(FIRST_REGION);
   const worker = workers.get(admin.peer.storeId) ?? assert.fail();

@@ -92,7 +92,7 @@ async function openPair(context: TestContext): Promise<Pair> {
   return { inbox, transport, restart };
 }
 
-test('messages arrive in order, those for another store do not', async (context) => {
+test('Raft messages arrive in order, and those addressed to another store are not delivered', async (context) => {
   const { inbox, transport } = await openPair(context);
   transport.send([heartbeat(1), { ...heartbeat(0), to: peer(12, 9 as StoreId) }, heartbeat(2)]);
   transport.send([heartbeat(3)]);
@@ -127,7 +127,7 @@ function snapshotHeader(): RegionMessage {
   return { ...heartbeat(0), message: newMessage('MsgSnap', 12, { from: 11, term: 3, snapshot }) };
 }
 
-test('a snapshot arrives whole, and its sender is told when it is safe', async (context) => {
+test('a snapshot has arrived with its header and all chunks when sendSnapshot resolves', async (context) => {
   const { inbox, transport } = await openPair(context);
   const sent = Array.from({ length: 40 }, (_, at) => Buffer.alloc(256 * 1024, at));
   const received: Uint8Array[] = [];
@@ -148,7 +148,7 @@ test('a snapshot arrives whole, and its sender is told when it is safe', async (
   assert.equal(Buffer.from(header?.message?.snapshot?.data ?? []).toString(), 'what the region is');
 });
 
-test('a snapshot that is refused fails at its sender, however much is still to come', async (context) => {
+test('a rejected snapshot fails at the sender without waiting for the remaining chunks', async (context) => {
   const { transport } = await openPair(context);
   async function* chunks(): AsyncGenerator<Uint8Array> {
     for (;;) {
@@ -176,7 +176,7 @@ const TYPES: readonly MessageType[] = [
   'MsgReadIndexResp',
 ];
 
-test('every message survives the wire', () => {
+test('random Raft messages round-trip through protobuf', () => {
   const id = fc.maxSafeNat();
   const bytes = fc.uint8Array({ maxLength: 40 });
   const key = fc.uint8Array({ minLength: 1, maxLength: 12 }).map(keyFromBytes);

@@ -87,7 +87,7 @@ async function openRaw(context: TestContext) {
   return { cluster, rpc, regionOf, raw: new RawClient(rpc, regionOf) };
 }
 
-test('put, get, scan both ways, delete range', async (context) => {
+test('raw get, scans in both directions and checksum see raw puts, and delete range removes them', async (context) => {
   const { raw, rpc, regionOf } = await openRaw(context);
   await raw.put(['a', '1'], ['b', ''], ['c', '3'], ['d', '4']);
   assert.equal(await raw.get('a'), '1');
@@ -106,7 +106,7 @@ test('put, get, scan both ways, delete range', async (context) => {
   assert.equal(await raw.scan('', '', 10), 'c=3 d=4');
 });
 
-test('a scan of several ranges gives as much of each as was asked for', async (context) => {
+test('a raw batch scan applies its limit to each range, also above 10,000 pairs in total', async (context) => {
   const { rpc, regionOf } = await openRaw(context);
   const to = contextOf(regionOf('a'));
   const pairs = Array.from({ length: 11_000 }, (_, i) => ({
@@ -124,7 +124,7 @@ test('a scan of several ranges gives as much of each as was asked for', async (c
   assert.equal((await rpc.rawScan(one, SOON)).kvs.length, 11_000);
 });
 
-test('a compare-and-swap tells what was there, and only one of many wins', async (context) => {
+test('compare-and-swap returns the previous value, and only one of several concurrent swaps succeeds', async (context) => {
   const { raw } = await openRaw(context);
   const first = await raw.swap('k', undefined, '0');
   assert.deepEqual([first.succeed, first.previousNotExist], [true, true]);
@@ -134,7 +134,7 @@ test('a compare-and-swap tells what was there, and only one of many wins', async
   assert.equal(racers.filter(({ succeed }) => succeed).length, 1);
 });
 
-test('a split by raw keys cuts where it is told; the old epoch is refused with both regions', async (context) => {
+test('a raw split uses the given key unencoded, and a stale epoch is rejected with both regions', async (context) => {
   const { raw, rpc, regionOf } = await openRaw(context);
   await raw.put(['a', '1'], ['m', '2'], ['z', '3']);
   const before = contextOf(regionOf('a'));
@@ -160,7 +160,7 @@ test('a split by raw keys cuts where it is told; the old epoch is refused with b
   assert.equal(keyOf('m'), regionOf('z').region.range.start);
 });
 
-test('values with a time to live expire at their second', () => {
+test('a raw value expires in the second in which its TTL ends', () => {
   const stored = encodeRawValue('v1ttl', bytes('v'), 100);
   assert.equal(Buffer.from(stored).toString('hex'), '760000000000000064');
   assert.equal(text(decodeRawValue('v1ttl', stored, 99)!.value), 'v');

@@ -37,7 +37,7 @@ async function contentsOf(directory: string): Promise<readonly string[]> {
   return Promise.all(FILES.map((file) => readFile(join(directory, file), 'utf8').catch(() => 'none')));
 }
 
-test('each step may be the last one of a process', async () => {
+test('a crash at any step of replacing a store directory leaves all old files or all new files', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'shoal-replacement-'));
   const pdDirectory = join(directory, 'pd');
   let isDone = false;

@@ -9,7 +9,9 @@ import { openNetworkedCluster } from './network.ts';
 const TIMEOUT = { timeoutMs: 5000 };
 const EVERYTHING = { startKey: new Uint8Array(0), endKey: new Uint8Array(0) };
 
-test('commit index, leadership and safe timestamp over the network', { timeout: 30_000 }, async (context) => {
+test('a store serves read index, leader check, safe ts and stale read requests over gRPC', {
+  timeout: 30_000,
+}, async (context) => {
   const { storage, nodes } = await openNetworkedCluster(context, 1);
   const [first] = nodes;
   assert.ok(first !== undefined);

@@ -91,7 +91,7 @@ for (const shortcuts of [true, false]) {
     );
   });
 
-  test(`a store in memory follows the setting: ${shortcuts}`, () => {
+  test(`an in-memory store honors the setting shortcuts = ${shortcuts}`, () => {
     const engine = new MemoryEngine();
     const { host } = new MemoryStore({ engine, clock, timers, shortcuts });
     assert.deepEqual([engine.tombstones !== undefined, host.hasShortcuts], [shortcuts, shortcuts]);

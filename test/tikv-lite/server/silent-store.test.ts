@@ -115,7 +115,7 @@ async function openStore(context: TestContext, timers: Timers) {
   return { client, cable, get, release, asked };
 }
 
-test('a store that falls silent is given up long before a call is overdue, and used again when it answers', async (context) => {
+test('a silent store is marked unreachable before calls time out, and is used again when it responds', async (context) => {
   const timers = new HandTimers();
   const { client, cable, get } = await openStore(context, timers);
   await get('a');
@@ -137,7 +137,7 @@ test('a store that falls silent is given up long before a call is overdue, and u
   await get('a');
 });
 
-test('a store is not given up while a large request is on its way', async (context) => {
+test('a store is not marked unreachable while a large request is in flight', async (context) => {
   const timers = new HandTimers();
   const { client, cable, get } = await openStore(context, timers);
   await get('a');
@@ -151,7 +151,7 @@ test('a store is not given up while a large request is on its way', async (conte
   assert.equal(client.isReachable(STORE), true);
 });
 
-test('a store that takes its time for one answer gives signs of life', async (context) => {
+test('a slow call does not fail while the store responds to liveness probes', async (context) => {
   const { get, release, asked } = await openStore(context, realEnv.timers);
   const slow = get('slow');
   const failure = slow.then(
@@ -164,7 +164,7 @@ test('a store that takes its time for one answer gives signs of life', async (co
   assert.equal(await failure, undefined);
 });
 
-test('a store that answers nothing but signs of life is left alone, and has to answer one call before it gets others', async (context) => {
+test('three timeouts in a row open the circuit breaker of a store until one trial call succeeds', async (context) => {
   const { client, get, release } = await openStore(context, realEnv.timers);
   await get('a');
   const overdue = [1, 2, 3].map(() => assert.rejects(get('slow', 50), { mayHaveRun: true }));

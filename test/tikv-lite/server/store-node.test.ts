@@ -46,7 +46,7 @@ class DeafPd extends LocalPdClient {
   }
 }
 
-test('the first store makes the cluster, serves transactions and comes back as the same one', async () => {
+test('the first store bootstraps the cluster, and keeps its id and data across a restart', async () => {
   const world = new SimulatedWorld(1);
   const driver = await openDriver(world, 'pd');
   const open = storeMachine(world, 'store');
@@ -78,7 +78,7 @@ test('the first store makes the cluster, serves transactions and comes back as t
   await world.settle(second.close());
 });
 
-test('a store that comes back leads its regions before the placement driver answers', async () => {
+test('a restarted store leads its regions before PD responds', async () => {
   const world = new SimulatedWorld(4);
   const driver = await openDriver(world, 'pd');
   const open = machineOf(world, 'store');

@@ -57,7 +57,7 @@ test('a busy store differs from an unknown error, and its reason is kept', () =>
   assert.equal(closing.details.backOffMs, undefined);
 });
 
-test('a request tells the store its cluster, and when its client gives up', () => {
+test('a request carries the cluster id and the timeout of the client', () => {
   const peer = { peerId: 1 as PeerId, storeId: 1 as StoreId, role: 'voter' } as const;
   const context = { regionId: REGION, epoch: { confVer: 1, version: 1 }, peer };
   const request = requestOf('getLatest', context, [KEY], { timeoutMs: 5000.5, clusterId: 9n });

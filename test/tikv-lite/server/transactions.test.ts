@@ -25,7 +25,7 @@ async function all({ storage }: NetworkedCluster, reverse = false): Promise<stri
   }
 }
 
-test('one store: commits, reads, scans, conflicts and rollbacks', async (context) => {
+test('over the network, commits are readable, conflicting writes fail and rollbacks change nothing', async (context) => {
   const cluster = await openNetworkedCluster(context, 1);
   const { storage } = cluster;
   await put(cluster, ['a', '1'], ['b', '2'], ['c', '3'], ['d', '4'], ['e', '5']);
@@ -48,7 +48,7 @@ test('one store: commits, reads, scans, conflicts and rollbacks', async (context
   assert.equal(text(await storage.getLatest(keyOf('a'))), '1');
 });
 
-test('one store, many regions: pessimistic locks, waiting, values, a scan across all regions', async (context) => {
+test('over the network, scans span regions and a lock waiter gets the value that the holder committed', async (context) => {
   const cluster = await openNetworkedCluster(context, 1);
   const { storage, nodes } = cluster;
   const letters = [...'abcdefghij'];
@@ -84,7 +84,7 @@ test('one store, many regions: pessimistic locks, waiting, values, a scan across
   await waiter.rollback();
 });
 
-test('a store tells who waits for whose lock, and how long', async (context) => {
+test('getLockWaitInfo reports the waiter, the holder, the key and the wait time', async (context) => {
   const { storage, nodes } = await openNetworkedCluster(context, 1);
   const begin = async () => storage.begin(await storage.currentTs(), { mode: 'pessimistic', maxMemoryBytes: 1 << 20 });
   const [holder, waiter] = [await begin(), await begin()];

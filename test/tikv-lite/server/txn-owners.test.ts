@@ -17,7 +17,7 @@ function start() {
   return { world, owners, connect };
 }
 
-test('a transaction whose connection broke is abandoned, unless its client comes back and beats', async () => {
+test('a transaction counts as abandoned some seconds after its connection ends, unless its client reconnects', async () => {
   const { world, owners, connect } = start();
   const broken = connect();
   owners.belongs(FIRST, broken);
@@ -31,7 +31,7 @@ test('a transaction whose connection broke is abandoned, unless its client comes
   assert.equal(owners.isAbandoned(FIRST), false);
 });
 
-test('a connection that breaks off without a good-bye had a client that is dead', async () => {
+test('an abrupt disconnect abandons transactions within 3 s, unless the client is of an earlier version', async () => {
   const { world, owners, connect } = start();
   const [dead, older] = [connect(), owners.connected()];
   older.promises(false);
@@ -48,7 +48,7 @@ test('a connection that breaks off without a good-bye had a client that is dead'
   );
 });
 
-test('of a client that says good-bye in words, the end of its stream alone is none', async () => {
+test('a client that supports shutdown messages counts as dead if its stream ends without one', async () => {
   const { world, owners } = start();
   const [killed, leaving] = [owners.connected(), owners.connected()];
   for (const owner of [killed, leaving]) owner.promises(true, true);
@@ -66,7 +66,7 @@ test('of a client that says good-bye in words, the end of its stream alone is no
   );
 });
 
-test('a client that hangs loses its transactions after some seconds, one that tells of itself never', async () => {
+test('the transactions of a silent client count as abandoned after some seconds, but not while it sends heartbeats', async () => {
   const { world, owners, connect } = start();
   const [silent, alive] = [connect(), connect()];
   owners.belongs(FIRST, silent);
@@ -83,7 +83,7 @@ test('a client that hangs loses its transactions after some seconds, one that te
   assert.equal(owners.isAbandoned(FIRST), false, 'it lives after all');
 });
 
-test('who promises nothing is not judged, and what is over is forgotten', async () => {
+test('finished transactions and those of clients without heartbeat support never count as abandoned', async () => {
   const { world, owners, connect } = start();
   const other = owners.connected();
   owners.belongs(FIRST, other);

@@ -20,7 +20,7 @@ function refuses<M extends RegionMethod>(
   response: WireResponse,
   kind = 'rejected',
 ): void {
-  test(`${method} with an error`, () => {
+  test(`an error in a ${method} response is thrown with the matching kind`, () => {
     assert.throws(() => replyOf(method, response, args, REGION), { kind });
   });
 }
@@ -56,7 +56,7 @@ refuses(
   'server-is-busy',
 );
 
-test('a key that should not exist does, under a lock that the transaction has had before', () => {
+test('a lock request with shouldNotExist fails if a successful response says that the key exists', () => {
   const request = { key: KEY, primary: KEY, startTs: 5n as Ts, forUpdateTs: 6n as Ts, lockTtlMs: 3000 };
   const result = kvrpcpb.PessimisticLockKeyResult.create({ existence: true });
   const response: WireResponse = {
@@ -69,7 +69,7 @@ test('a key that should not exist does, under a lock that the transaction has ha
   assert.equal(replyTo(true), 'failed');
 });
 
-test('an empty value is none, as no transaction writes one', () => {
+test('an empty value in a get response is treated as a missing key', () => {
   const value = kvrpcpb.GetResponse.create({ value: new Uint8Array(0) });
   assert.equal(replyOf('get', { $case: 'get', value }, [KEY, AT, undefined], REGION), undefined);
 });

@@ -43,7 +43,7 @@ async function openStore(get: () => Promise<Uint8Array>): Promise<{ address: str
 const get = (client: GrpcStoreClient, timeoutMs = 10_000) =>
   client.call(STORE, CONTEXT, 'getLatest', [keyOf('k')], { timeoutMs });
 
-test('a store nobody knows, or that refuses connections, was certainly not reached', async (context) => {
+test('a call to an unknown store or one that refuses connections fails as certainly not executed', async (context) => {
   await assert.rejects(get(openClient(context, () => undefined)), { name: 'StoreUnreachableError', mayHaveRun: false });
   const { address, server } = await openStore(() => Promise.resolve(new Uint8Array(1)));
   await server.close();
@@ -54,7 +54,7 @@ test('a store nobody knows, or that refuses connections, was certainly not reach
   });
 });
 
-test('a call that was sent may have run when the store goes away or does not answer', async (context) => {
+test('a sent call fails as possibly executed on a timeout, and fails when the store shuts down', async (context) => {
   let asked = (): void => undefined;
   const isAsked = new Promise<void>((resolve) => (asked = resolve));
   const { address, server } = await openStore(() => {
@@ -70,7 +70,7 @@ test('a call that was sent may have run when the store goes away or does not ans
   await assert.rejects(lost, { name: 'StoreUnreachableError' });
 });
 
-test('the next calls find the store at its new address', { timeout: 20_000 }, async (context) => {
+test('after a store changes its address, later calls reach it there', { timeout: 20_000 }, async (context) => {
   const first = await openStore(() => Promise.resolve(Buffer.from('first')));
   let { address } = first;
   const client = openClient(context, () => address);

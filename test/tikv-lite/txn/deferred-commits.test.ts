@@ -72,7 +72,7 @@ test('commit records share the log sync of the next write to any region of the s
   assert.deepEqual(spent(), { entries: 1, syncs: 1 });
 });
 
-test('a read of one of the keys ends the delay', async () => {
+test('a read of a key with a deferred commit record ends the deferral', async () => {
   const { world, region, spent } = await withDeferredCommits(3);
   const read = Promise.resolve(region.getLatest(keyOf('b')));
   await world.run(3);
@@ -87,7 +87,7 @@ test('transactions stay committed if the leader crashes before it proposes their
   for (const key of KEYS) assert.equal(await stores.read(storage, key), `new ${key}`);
 });
 
-test('commit records are refused if their region splits during the delay', async () => {
+test('deferred commit records are rejected if their region splits before they are proposed', async () => {
   const { stores, world, storage, commits } = await withDeferredCommits(5);
   const refused = assert.rejects(commits, { kind: 'epoch-not-match' });
   await stores.split('b');

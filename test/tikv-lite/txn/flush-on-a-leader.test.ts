@@ -74,7 +74,7 @@ class Flushing {
   }
 }
 
-test('flushes are read back and committed, and block readers meanwhile', async () => {
+test('flushed writes can be read back, and block readers and the resolved ts until they commit', async () => {
   const txn = await Flushing.open();
   assert.deepEqual(await txn.flush(1, { p: '1', a: '1' }), { kind: 'ok' });
   assert.deepEqual(await txn.flush(2, { a: LONG, b: '2' }), { kind: 'ok' });
@@ -86,7 +86,7 @@ test('flushes are read back and committed, and block readers meanwhile', async (
   assert.equal(txn.region.pending.resolvedTs(220n as Ts), 220n);
 });
 
-test('a flush that the log refuses leaves the locks of the one before it, and none of its own', async () => {
+test('a flush whose proposal is rejected leaves no locks and keeps those of the previous flush', async () => {
   const txn = await Flushing.open();
   await txn.flush(1, { p: '1', a: LONG });
   txn.kv.failures.push('server-is-busy');
@@ -99,7 +99,7 @@ test('a flush that the log refuses leaves the locks of the one before it, and no
 });
 
 for (const isApplied of [true, false]) {
-  test(`a flush of unknown outcome that is ${isApplied ? '' : 'not '}applied is found out`, async () => {
+  test(`after a flush of unknown outcome that was ${isApplied ? '' : 'not '}applied, locks match the stored state`, async () => {
     const txn = await Flushing.open();
     await txn.flush(1, { p: '1', a: '1' });
     txn.kv.failures.push('stale-command');
@@ -112,7 +112,7 @@ for (const isApplied of [true, false]) {
   });
 }
 
-test('what is on its way through the log is not read back yet', async () => {
+test('a flush cannot be read back until its Raft entry is applied', async () => {
   const txn = await Flushing.open();
   await txn.flush(1, { p: '1', a: '1' });
   txn.kv.hold();
@@ -123,7 +123,7 @@ test('what is on its way through the log is not read back yet', async () => {
   assert.deepEqual(await txn.flushed('a', 'b'), [`a=${LONG}`, 'b=2']);
 });
 
-test('a flush that is refused after its key went to another region leaves no lock of it here', async () => {
+test('a flush rejected after a split leaves no lock for the key that moved to another region', async () => {
   const txn = await Flushing.open();
   await txn.flush(1, { a: '1', p: '1' });
   txn.kv.hold();
@@ -138,7 +138,7 @@ test('a flush that is refused after its key went to another region leaves no loc
   await assert.rejects(async () => await txn.region.bufferBatchGet([keyOf('p')], START), { kind: 'key-not-in-region' });
 });
 
-test('a flush meets a lock of another transaction: nothing of it is written', async () => {
+test('a flush that meets the lock of another transaction fails and writes nothing', async () => {
   const txn = await Flushing.open();
   const other = {
     mutations: [{ op: 'put' as const, key: keyOf('b'), value: bytes('other') }],

@@ -33,7 +33,7 @@ function pairsOf(pairs: readonly KvPair[]): Record<string, string | undefined> {
   return Object.fromEntries(pairs.map(({ key, value }) => [key, text(value)]));
 }
 
-test('followers answer every kind of read as the leader would', async () => {
+test('get, batch get and scans on a follower return the latest committed data', async () => {
   const stores = await Stores.open({ seed: 31, stores: 3 });
   const { storage } = stores.client();
   const followers = new Followers(stores);
@@ -54,7 +54,7 @@ test('followers answer every kind of read as the leader would', async () => {
   }
 });
 
-test('a lock is met on a follower, and what commits after the read commits above it', async () => {
+test('a transaction that commits after a follower read stays invisible at the timestamp of that read', async () => {
   const stores = await Stores.open({ seed: 32, stores: 3 });
   const { storage, wire } = stores.client();
   const followers = new Followers(stores);
@@ -76,7 +76,7 @@ test('a lock is met on a follower, and what commits after the read commits above
   assert.equal(text((await followers.call('get', [keyOf('a'), readTsOf(late), undefined])) as Uint8Array), after);
 });
 
-test('the newest version is read past nothing that was acknowledged', async () => {
+test('a follower read at the maximum timestamp sees every acknowledged write', async () => {
   const stores = await Stores.open({ seed: 33, stores: 3 });
   const { storage } = stores.client();
   const followers = new Followers(stores);
@@ -87,7 +87,7 @@ test('the newest version is read past nothing that was acknowledged', async () =
   }
 });
 
-test('what only the leader can do is refused', async () => {
+test('a follower rejects batchRollback and scanLocks with not-leader', async () => {
   const stores = await Stores.open({ seed: 34, stores: 3 });
   const { storage } = stores.client();
   await stores.write(storage, { a: '1' });
@@ -97,7 +97,7 @@ test('what only the leader can do is refused', async () => {
   await assert.rejects(followers.call('scanLocks', [EVERYTHING, 10, startTs]), { kind: 'not-leader' });
 });
 
-test('a leader that slept answers the first read without sending the caller elsewhere', async () => {
+test('a hibernated leader with an expired lease serves the first read without a client retry', async () => {
   const stores = await Stores.open({ seed: 35, stores: 3 });
   const { storage, wire } = stores.client();
   await stores.write(storage, { a: '1' });
@@ -109,7 +109,7 @@ test('a leader that slept answers the first read without sending the caller else
   assert.deepEqual(asked, [leader.peer.storeId]);
 });
 
-test('a timestamp that a follower reads at is promised by the leader', async () => {
+test('a follower read raises the max_ts of the leader to its timestamp', async () => {
   const stores = await Stores.open({ seed: 36, stores: 3 });
   const { storage } = stores.client();
   await stores.write(storage, { a: '1' });

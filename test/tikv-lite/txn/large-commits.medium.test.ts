@@ -346,7 +346,7 @@ test('a conflict on the last key fails an optimistic commit as a whole', async (
   assert.deepEqual(await host.contents(), { ...allRows(OLD), [LAST]: 'other' });
 });
 
-test('a commit_ts above the bound of the transaction is not used without asking', async () => {
+test('a commit_ts above the bound of the transaction is not used without a schema check', async () => {
   const host = await Host.withRows();
   const commitBound = {
     allowedUntil: ((await host.storage.currentTs()) + (1000n << 18n)) as Ts,

@@ -5,7 +5,7 @@ import { Latches, type LatchTicket } from '../../../tikv-lite/txn/latches.ts';
 
 const keys = (names: string): Key[] => names.split('') as Key[];
 
-test('tickets on different keys do not wait, overlapping ones wait in order of arrival', () => {
+test('latch requests on different keys do not wait, and overlapping ones wait in arrival order', () => {
   const latches = new Latches();
   const order: string[] = [];
   const first = latches.acquire(keys('ab'));
@@ -28,7 +28,7 @@ test('tickets on different keys do not wait, overlapping ones wait in order of a
   assert.ok(keys('abcd').every((key) => latches.isFree(key)));
 });
 
-test('a repeated key counts once', () => {
+test('a key that is repeated in a latch request is latched once', () => {
   const latches = new Latches();
   const first = latches.acquire(keys('aba'));
   const second = latches.acquire(keys('bab'));
@@ -39,7 +39,7 @@ test('a repeated key counts once', () => {
   assert.ok(latches.isFree('a' as Key) && latches.isFree('b' as Key));
 });
 
-test('watchers hear of the end of the present holder and never hold the key themselves', async () => {
+test('whenReleased resolves when the current holder releases the latch, without acquiring it', async () => {
   const latches = new Latches();
   const first = latches.acquire(keys('a'));
   const waiting = [latches.whenReleased('a' as Key), latches.whenReleased('a' as Key)];
@@ -48,7 +48,7 @@ test('watchers hear of the end of the present holder and never hold the key them
   await Promise.all(waiting);
 });
 
-test('a ticket is held exactly when no earlier one has a key of it, however many keys they have', () => {
+test('a latch request of any size is granted exactly when no earlier request shares a key with it', () => {
   const random = new SeededRandom(1);
   const keyOf = (n: number): Key => String(1000 + n) as Key;
   const latches = new Latches();
@@ -73,7 +73,7 @@ test('a ticket is held exactly when no earlier one has a key of it, however many
   }
 });
 
-test('a watcher of one of many keys hears of their end', async () => {
+test('whenReleased resolves for one key of a large latch request when that request is released', async () => {
   const latches = new Latches();
   const many = latches.acquire(Array.from({ length: 100 }, (_, i) => String(1000 + i) as Key));
   const released = latches.whenReleased('1050' as Key);
@@ -82,7 +82,7 @@ test('a watcher of one of many keys hears of their end', async () => {
   assert.ok(latches.isFree('1050' as Key) && latches.isFree('1051' as Key));
 });
 
-test('a ticket for all keys between two makes everybody wait who comes there', async () => {
+test('a range latch blocks requests for any key in its range until it is released', async () => {
   const latches = new Latches();
   const key = (n: number): Key => String(n) as Key;
   const span = latches.acquireBetween(key(1020), key(1030))!;
@@ -101,7 +101,7 @@ test('a ticket for all keys between two makes everybody wait who comes there', a
   assert.ok(latches.isFree(key(1022)) && latches.isFree(key(1023)) && latches.isFree(key(1024)));
 });
 
-test('nobody gets all keys between two where another is at work', () => {
+test('a range latch is refused if it overlaps a held latch', () => {
   const latches = new Latches();
   const between = (first: string, last: string) => latches.acquireBetween(first as Key, last as Key);
   latches.acquire(keys('c'));

@@ -5,7 +5,7 @@ import { ConcurrencyManager } from '../../../tikv-lite/txn/concurrency-manager.t
 import { TransactionRegion } from '../../../tikv-lite/txn/transaction-region.ts';
 import { bytes, openCluster } from '../client/cluster.ts';
 
-test('beyond their number requests for the lock of a key are refused, even while a command is at work on it', async () => {
+test('lock requests beyond maxLockWaits fail with server-is-busy, even while the key is latched', async () => {
   const cluster = await openCluster();
   const kv = cluster.regions[0]!;
   const { oracle, machine, world } = cluster;

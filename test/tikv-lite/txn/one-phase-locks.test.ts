@@ -27,7 +27,7 @@ function guardOf(startTs: number, primary: Key): Lock {
 const anyPlace = fc.integer({ min: 0, max: 400 });
 const keyAt = (place: number): Key => keyOf(String(place).padStart(3, '0'));
 
-test('many keys under one guard', () => {
+test('one in-memory lock over many keys blocks the same reads as one lock per key', () => {
   const commits = fc.uniqueArray(anyPlace, { minLength: 80, maxLength: 120 });
   const reads = fc.array(fc.tuple(anyPlace, anyPlace, fc.integer({ min: 8, max: 24 }), fc.boolean()), {
     minLength: 20,

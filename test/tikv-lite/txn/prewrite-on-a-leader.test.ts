@@ -40,7 +40,7 @@ function request(key: string, startTs: bigint, more: Partial<PrewriteRequest> = 
   };
 }
 
-test('P0 before the fresh timestamp is there no commit_ts is promised; plain locks are written', async () => {
+test('a new leader rejects one-phase and async commit until max_ts is synced, but accepts ordinary prewrites', async () => {
   const { region, answer } = await lead();
   const refused = { kind: 'max-timestamp-not-synced' };
   assert.deepEqual(await region.prewrite(request('a', 10n, { tryOnePc: true })), refused);
@@ -51,7 +51,7 @@ test('P0 before the fresh timestamp is there no commit_ts is promised; plain loc
   assert.deepEqual(await region.prewrite(request('a', 10n, { tryOnePc: true })), { kind: 'one-pc', commitTs: 101n });
 });
 
-test('P0 holds again after a merge, until another timestamp came that was asked for afterwards', async () => {
+test('after a merge, one-phase commit is rejected until max_ts is synced again', async () => {
   const { cluster, region, answer } = await lead();
   answer(100n as Ts);
   await Promise.resolve();
@@ -63,7 +63,7 @@ test('P0 holds again after a merge, until another timestamp came that was asked 
   assert.deepEqual(await region.prewrite(request('a', 110n, { tryOnePc: true })), { kind: 'one-pc', commitTs: 201n });
 });
 
-test('P3 a pessimistic prewrite that arrives once more after its commit leaves no lock behind', async () => {
+test('a pessimistic prewrite that is repeated after its commit leaves no lock', async () => {
   const { region, answer } = await lead();
   answer(100n as Ts);
   await Promise.resolve();
@@ -79,7 +79,7 @@ test('P3 a pessimistic prewrite that arrives once more after its commit leaves n
   assert.equal(region.lockCount, 0);
 });
 
-test('a one-phase commit of many keys lets others in between, and knows what it replaces', async () => {
+test('a large one-phase commit yields to other commands, detects conflicts and keeps the old versions', async () => {
   const { cluster, region, answer } = await lead();
   answer(100n as Ts);
   await Promise.resolve();

@@ -42,29 +42,29 @@ const wrongs: readonly {
   readonly kind: RegionErrorKind;
 }[] = [
   {
-    what: 'a store that has another number',
+    what: 'the wrong store id',
     wrong: { peer: { peerId: 1 as PeerId, storeId: 9 as StoreId, role: 'voter' }, regionId: 99 as RegionId },
     kind: 'store-not-match',
   },
-  { what: 'a region that is not here', wrong: { regionId: 99 as RegionId }, kind: 'region-not-found' },
-  { what: 'a term long gone', wrong: { term: 1, epoch: { confVer: 1, version: 0 } }, kind: 'stale-command' },
-  { what: 'a version long gone', wrong: { epoch: { confVer: 1, version: 1 } }, kind: 'epoch-not-match' },
+  { what: 'an unknown region id', wrong: { regionId: 99 as RegionId }, kind: 'region-not-found' },
+  { what: 'a stale term', wrong: { term: 1, epoch: { confVer: 1, version: 0 } }, kind: 'stale-command' },
+  { what: 'a stale epoch version', wrong: { epoch: { confVer: 1, version: 1 } }, kind: 'epoch-not-match' },
 ];
 
 for (const { what, wrong, kind } of wrongs) {
-  test(`${what}: ${kind}`, async () => {
+  test(`a request with ${what} fails with ${kind}`, async () => {
     const { context, leader } = await contextOf(stores, 'a', wrong);
     assert.equal((await refusal(stores, leader.peer.storeId, context)).kind, kind);
   });
 }
 
-test('a replica of another number: mismatch-peer-id comes before leadership and epoch', async () => {
+test('a wrong peer id fails with mismatch-peer-id before the epoch is checked', async () => {
   const { context, leader } = await contextOf(stores, 'a', { epoch: { confVer: 1, version: 1 } });
   const peer = { ...leader.peer, peerId: 9999 as PeerId };
   assert.equal((await refusal(stores, leader.peer.storeId, { ...context, peer })).kind, 'mismatch-peer-id');
 });
 
-test('a follower: not-leader, with the leader, before term and epoch are looked at', async () => {
+test('a follower returns not-leader with the leader before it checks term and epoch', async () => {
   const { context, leader } = await contextOf(stores, 'a', { epoch: { confVer: 1, version: 1 }, term: 1 });
   const follower = leader.region.peers.find(({ storeId }) => storeId !== leader.peer.storeId)!;
   const error = await refusal(stores, follower.storeId, { ...context, peer: follower });
@@ -72,7 +72,7 @@ test('a follower: not-leader, with the leader, before term and epoch are looked 
   assert.equal(error.details.leader?.peerId, leader.peer.peerId);
 });
 
-test('an outdated epoch answers the region and the part that was split off', async () => {
+test('the error for a stale epoch lists the region and the one that was split off', async () => {
   const { context, leader } = await contextOf(stores, 'a', { epoch: { confVer: 1, version: 1 } });
   const error = await refusal(stores, leader.peer.storeId, context);
   const ranges = error.details.currentRegions?.map(({ range }) => range.start === '');
@@ -85,7 +85,7 @@ test('an older conf version does not matter to reads and writes', async () => {
   assert.equal(String(await get(stores, leader.peer.storeId, { ...context, epoch }, 'a')), '1');
 });
 
-test('a key of the neighbour: key-not-in-region, for reads, scans and every kind of command', async () => {
+test('reads, scans and commands on a key outside the region fail with key-not-in-region', async () => {
   const { context, leader } = await contextOf(stores, 'a');
   assert.equal((await refusal(stores, leader.peer.storeId, context, 'z')).kind, 'key-not-in-region');
   const service = stores.service(leader.peer.storeId)!;

@@ -38,7 +38,7 @@ async function untilSafe(stores: Stores, key: string, ts: Ts, storeIds: readonly
   await stores.cluster.until(`stores ${storeIds.join()} are safe to read at ${ts}`, isSafe);
 }
 
-test('every replica is read as of a time that has passed, and only then', async () => {
+test('each replica serves stale reads up to its safe ts, and returns data-is-not-ready above it', async () => {
   const stores = await Stores.open({ seed: 41, stores: 3 });
   const { storage } = stores.client();
   await stores.write(storage, { a: 'one' });
@@ -60,7 +60,7 @@ test('every replica is read as of a time that has passed, and only then', async 
   for (const storeId of [1, 2, 3]) assert.equal(await staleRead(stores, 'a', storeId, second), 'two');
 });
 
-test('a region that sleeps goes on telling, and sleeps on', async () => {
+test('the safe ts of a hibernated region advances without waking it', async () => {
   const stores = await Stores.open({ seed: 42, stores: 3 });
   const { storage } = stores.client();
   await stores.write(storage, { a: 'one' });
@@ -77,7 +77,7 @@ test('a region that sleeps goes on telling, and sleeps on', async () => {
   });
 });
 
-test('an open transaction holds it back, and what it commits is above', async () => {
+test('the safe ts does not pass a transaction whose commit is still in progress', async () => {
   const stores = await Stores.open({ seed: 43, stores: 3 });
   const { storage, wire } = stores.client();
   await stores.write(storage, { a: 'old' });
@@ -95,7 +95,7 @@ test('an open transaction holds it back, and what it commits is above', async ()
   await stores.world.settle(committing);
 });
 
-test('a leader that was deposed cannot move it any more', async () => {
+test('the safe ts stops advancing on a deposed leader, and advances on the other stores', async () => {
   const stores = await Stores.open({ seed: 44, stores: 3 });
   const { storage } = stores.client();
   await stores.write(storage, { a: 'one' });
@@ -128,7 +128,7 @@ async function splitAndSafe(seed: number): Promise<{ stores: Stores; storage: St
   return { stores, storage, ts };
 }
 
-test('splits and merges begin anew', async () => {
+test('all replicas serve stale reads again after a split and after a merge', async () => {
   const { stores, storage, ts } = await splitAndSafe(45);
   for (const storeId of [1, 2, 3]) {
     assert.equal(await staleRead(stores, 'a', storeId, ts), '1');
@@ -143,7 +143,7 @@ test('splits and merges begin anew', async () => {
   for (const storeId of [1, 2, 3]) assert.equal(await staleRead(stores, 'z', storeId, after), '26');
 });
 
-test('the least of a range is what a store may be read at', async () => {
+test('the safe ts of a store for a range is the minimum over its regions', async () => {
   const { stores, ts } = await splitAndSafe(46);
   const { regions } = stores.cluster.node(2).store;
   const least = stores.safe(2 as StoreId).least(regions, { start: '' as Key });

@@ -19,7 +19,7 @@ const lock: Lock = {
 };
 
 /** The region was split between the locks. The transaction finishes in the other regions without notifying this one. */
-test('a part of a region without locks of a transaction forgets it', async () => {
+test('a region stops tracking a transaction when it shrinks to a range without its locks', async () => {
   const engine = new CrashableEngine().open();
   const locks = new StoredLocks(10);
   for (const key of ['a', 'd', 'f']) {
@@ -35,7 +35,7 @@ test('a part of a region without locks of a transaction forgets it', async () =>
   assert.equal(locks.size, 0);
 });
 
-test('locks that went in the order of their keys are not looked for again', () => {
+test('the tracked lock range of a transaction shrinks as its locks are removed in key order', () => {
   const locks = new StoredLocks(10);
   for (const key of ['a', 'd', 'f']) locks.note(keyOf(key), lock, undefined);
   locks.begin(lock.startTs, keyOf('d'));
@@ -47,7 +47,7 @@ test('locks that went in the order of their keys are not looked for again', () =
   assert.ok(locks.mayHold(keyOf('d')), 'neither back nor beyond the end');
 });
 
-test('a scan for locks looks only where those of the wanted transactions may be', async () => {
+test('a lock scan reads only the key ranges of the requested transactions', async () => {
   const engine = new CrashableEngine().open();
   const locks = new StoredLocks(10);
   for (const key of ['a', 'd', 'f']) locks.note(keyOf(key), lock, undefined);

@@ -24,7 +24,7 @@ const integers = (length: number, at: (i: number) => number): Int32Array =>
 const doubles = (length: number, at: (i: number) => number): Float64Array =>
   Float64Array.from({ length }, (_, i) => at(i));
 
-test('integers of every width and length', () => {
+test('integer arrays of every bit width and various lengths round-trip', () => {
   for (let width = 0; width <= 32; width++) {
     for (const length of [0, 1, 31, 33, 64, 203]) {
       for (const base of [0, -7, -(2 ** 31), 2 ** 31 - 2 ** width]) {
@@ -37,7 +37,7 @@ test('integers of every width and length', () => {
   roundTrip(Uint32Array.from({ length: 200 }, (_, i) => 2 ** 31 - 100 + i));
 });
 
-test('each pattern of integers gets an encoding that suits it', () => {
+test('narrow ranges, sequences, runs and multiples of integers compress to the expected size', () => {
   const patterns: readonly (readonly [string, number, (i: number) => number])[] = [
     ['a narrow range', 10.2, () => 2_450_000 + random.below(1000)],
     ['NULLs beside a narrow range', 10.8, () => (random.below(20) === 0 ? 0 : 2_450_000 + random.below(1000))],
@@ -50,7 +50,7 @@ test('each pattern of integers gets an encoding that suits it', () => {
   for (const [name, bits, at] of patterns) assert.ok(roundTrip(integers(4000, at)) <= bits, name);
 });
 
-test('doubles keep their bits', () => {
+test('double arrays round-trip bit for bit', () => {
   assert.ok(roundTrip(doubles(4000, () => 174_000_000_000 + random.below(86_400))) < 18);
   assert.ok(roundTrip(doubles(4000, () => (random.below(2000) - 1000) / 100)) < 12);
   roundTrip(doubles(300, () => random.float() * 1e20));
@@ -58,14 +58,14 @@ test('doubles keep their bits', () => {
   for (const odd of [-0, Infinity, -Infinity, Number.MIN_VALUE, 2 ** 53, 0.1 + 0.2]) roundTrip(Float64Array.of(1, odd));
 });
 
-test('flags', () => {
+test('boolean arrays round-trip in less than 1.2 bits per value', () => {
   for (const every of [1, 2, 7, 50, 5000]) {
     assert.ok(roundTrip(Uint8Array.from({ length: 4000 }, () => +(random.below(every) === 0))) < 1.2);
   }
   roundTrip(Uint8Array.from({ length: 300 }, (_, i) => (i === 5 ? 200 : 0)));
 });
 
-test('text', () => {
+test('byte strings round-trip, repetitive ones shrink, and random ones barely grow', () => {
   const words = ['https://example.com/', 'a', 'ab', 'größer', ' ', 'x'.repeat(300), 'abc'.repeat(20)];
   for (const count of [0, 1, 2, 5, 20, 3000]) {
     roundTrip(Buffer.from(Array.from({ length: count }, () => words[random.below(words.length)]).join('')));
@@ -76,7 +76,7 @@ test('text', () => {
   roundTrip(Buffer.concat([noise, Buffer.alloc(90_000), noise]));
 });
 
-test('an array that is larger than the workspace', () => {
+test('an array that is larger than the codec workspace round-trips', () => {
   roundTrip(Buffer.alloc(17 << 20, 'a line of text. '));
 });
 

@@ -40,8 +40,8 @@ function randomRow(random: SeededRandom): Datum[] {
   return row.map((value) => (random.below(12) === 0 ? null : value));
 }
 
-describe('columnar copies', () => {
-  it('show the rows of any time since their beginning', () => {
+describe('columnar replicas', () => {
+  it('return the correct rows at any timestamp since their creation', () => {
     for (let seed = 1; seed <= 2; seed++) {
       const random = new SeededRandom(seed);
       const table = tableOf(TYPES);
@@ -76,7 +76,7 @@ describe('columnar copies', () => {
     }
   });
 
-  it('answer nobody before they have followed', () => {
+  it('serve no read before their base timestamp or above their resolved ts', () => {
     const table = tableOf([fieldTypes.int()]);
     const copy = replicaOf(table, ts(10));
     follow(copy, [changeOf(table, 1, [1], ts(12))]);
@@ -87,7 +87,7 @@ describe('columnar copies', () => {
     assert.deepEqual(rowsOf(copy.view(ts(11)), table), []);
   });
 
-  it('give the room of old versions back, and keep what is still seen', () => {
+  it('reclaim old versions, and keep those that are still readable', () => {
     const table = tableOf([fieldTypes.int(), fieldTypes.varchar(20)]);
     const copy = replicaOf(table, ts(0));
     const rows = 3000;
@@ -119,7 +119,7 @@ describe('columnar copies', () => {
     assert.deepEqual(last[7], [8, -1, 'new']);
   });
 
-  it('merge what was closed while it was small, with what is seen of the past', () => {
+  it('merge small sealed blocks without changing historical reads', () => {
     const first = tableOf([fieldTypes.int()]);
     const copy = replicaOf(first, ts(0));
     const types = [fieldTypes.int()];
@@ -166,7 +166,7 @@ describe('columnar copies', () => {
     );
   });
 
-  it('follow new columns, and refuse what they would lose', () => {
+  it('accept added columns, and fail as outdated on an unknown column or a changed type', () => {
     const before = tableOf([fieldTypes.int()]);
     const after = tableOf([fieldTypes.int(), fieldTypes.varchar(9)], [undefined, 'origin']);
     const copy = replicaOf(before, ts(0));

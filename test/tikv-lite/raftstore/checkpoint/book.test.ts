@@ -40,7 +40,7 @@ test('a checkpoint reads back as it was written, in parts of bounded size', () =
   assert.equal(book.segmentId, 10);
 });
 
-test('what a replica was merged into, and its last snapshot, read back with it', () => {
+test('a checkpoint preserves the merge target and the last snapshot version of each replica', () => {
   const mergedInto = replica(8, 1).region;
   const all: RegionCheckpoint[] = [
     { ...replica(1, 5), installedVersion: 12 },
@@ -62,14 +62,14 @@ test('what a replica was merged into, and its last snapshot, read back with it',
   assert.deepEqual(states, ['normal', 'tombstone', 'tombstone', 'normal', 'applying']);
 });
 
-test('an empty store has a checkpoint, too', () => {
+test('the checkpoint of an empty store is distinguished from a missing checkpoint', () => {
   assert.equal(new CheckpointTracker().replicas, undefined);
   const book = new CheckpointTracker();
   for (const item of written(checkpointItems([]))) book.note(item, 1);
   assert.equal(book.replicas?.size, 0);
 });
 
-test('a checkpoint that is cut off anywhere leaves the one before in force', () => {
+test('if a checkpoint is truncated at any part, the previous checkpoint stays in effect', () => {
   const before = checkpointItems(replicas(400, 5));
   const after = checkpointItems(replicas(400, 50));
   assert.ok(after.length > 2);
@@ -85,7 +85,7 @@ test('a checkpoint that is cut off anywhere leaves the one before in force', () 
   }
 });
 
-test('the rest of a checkpoint whose beginning is gone has no effect', () => {
+test('a checkpoint whose first part is missing is ignored', () => {
   const [, ...rest] = checkpointItems(replicas(400, 5));
   const book = new CheckpointTracker();
   for (const item of rest) book.note(item, 1);
@@ -93,7 +93,7 @@ test('the rest of a checkpoint whose beginning is gone has no effect', () => {
   assert.equal(book.replicas, undefined);
 });
 
-test('a snapshot that is being applied stands in the checkpoint until the next one', () => {
+test('a record of a snapshot being applied updates the state of that replica in the current checkpoint', () => {
   const book = new CheckpointTracker();
   for (const item of checkpointItems(replicas(3, 5))) book.note(item, 1);
   book.note({ kind: 'applying', replica: replica(2, 80, 'applying'), replaced: [] }, 1);

@@ -105,7 +105,7 @@ async function crashAfter(seed: number, steps: readonly number[], padding: numbe
   return life;
 }
 
-test('a split is replayed at its place, wherever the power is cut', async () => {
+test('a split is replayed in log order after a power cut at any point', async () => {
   let splits = 0;
   for (let run = 0; run < 60; run++) {
     splits += (await crashAfter(100 + run, [40 + run * 2, 30 + (run % 17), 60], 6)).splits;
@@ -113,6 +113,6 @@ test('a split is replayed at its place, wherever the power is cut', async () => 
   assert.ok(splits > 120, `${splits} splits`);
 });
 
-test('nor do checkpoints in between lose anything, or bring older values back', async () => {
+test('power cuts during splits and checkpoints lose no write and restore no old value', async () => {
   for (let run = 0; run < 16; run++) await crashAfter(900 + run, [100 + run * 31, 150 + run * 7, 60], 7000);
 });

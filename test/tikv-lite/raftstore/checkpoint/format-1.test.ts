@@ -15,7 +15,7 @@ function write(key: string, value: string): Uint8Array {
   return encodeWrite(1, [{ kind: 'put', key: key as Key, value: Buffer.from(value) }]);
 }
 
-test('a store that kept its regions in the engine opens and goes on', async () => {
+test('a format 1 store, with region state in the engine, opens with its data and is upgraded to format 2', async () => {
   const world = new SimulatedWorld(7);
   const machine = world.machine('store');
   const engine = new CrashableEngine();

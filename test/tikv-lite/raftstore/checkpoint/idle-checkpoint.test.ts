@@ -37,12 +37,12 @@ function checkpointsAfter(growth: readonly number[]): readonly number[] {
   return made;
 }
 
-test('a checkpoint follows when much was written and nothing more comes', () => {
+test('a checkpoint is taken when the store becomes idle after heavy writes', () => {
   assert.deepEqual(checkpointsAfter([5, 5, 5, 0, 0, 0]), [15]);
   assert.deepEqual(checkpointsAfter([20, 20, 20, 20, 20]), []);
 });
 
-test('little is left to the next large write, or to the end', () => {
+test('small writes trigger no idle checkpoint until their total reaches the threshold', () => {
   assert.deepEqual(checkpointsAfter([3, 0, 3, 0, 0]), []);
   assert.deepEqual(checkpointsAfter([9, 0, 3, 0, 3, 0, 3, 0, 0]), [9, 18]);
 });

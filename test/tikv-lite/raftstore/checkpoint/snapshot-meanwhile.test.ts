@@ -4,7 +4,7 @@ import type { Key } from '../../../../base/index.ts';
 import { regionKeyOf } from '../../../../tikv-lite/raftstore/region-keys.ts';
 import { Cluster, FIRST_REGION } from '../cluster.ts';
 
-test('a replica that comes to life while a checkpoint is made is there after a power cut', async () => {
+test('a replica that is initialized during a checkpoint survives a power cut', async () => {
   const cluster = await Cluster.start({ seed: 71, stores: 2, voters: [1] });
   const [part] = await cluster.admin(FIRST_REGION, (leader) =>
     leader.admin.split([{ splitKey: regionKeyOf('m' as Key), ...cluster.splitIds(leader.region) }]),

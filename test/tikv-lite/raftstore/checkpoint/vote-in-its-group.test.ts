@@ -45,7 +45,7 @@ async function voterAlone(seed: number): Promise<{
 }
 
 /** The vote is written in the same group commit in which a checkpoint rewrites older hard states. */
-test('a vote that shares its group with a checkpoint is remembered after a crash', async () => {
+test('a vote written in the same group commit as a checkpoint survives a crash', async () => {
   const { cluster, say, answers } = await voterAlone(5);
   const { world } = cluster;
   const store = cluster.node(1);

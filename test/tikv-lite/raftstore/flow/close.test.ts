@@ -4,7 +4,7 @@ import type { Key } from '../../../../base/index.ts';
 import { RegionError } from '../../../../tikv-lite/index.ts';
 import { Cluster, FIRST_REGION } from '../cluster.ts';
 
-test('a leader whose followers are gone closes, and tells that the outcome of its proposals is unknown', async () => {
+test('closing a leader without a quorum fails its pending proposals with stale-command', async () => {
   const cluster = await Cluster.start({ seed: 13, stores: 3 });
   const leader = await cluster.untilLed(FIRST_REGION);
   const { storeId } = leader.peer;
@@ -17,7 +17,7 @@ test('a leader whose followers are gone closes, and tells that the outcome of it
   assert.equal(await outcome, 'stale-command');
 });
 
-test('whoever waits for a lease hears of it when the store closes', async () => {
+test('a request that waits for the leader lease fails with not-leader when the store closes', async () => {
   const cluster = await Cluster.start({ seed: 14, stores: 3 });
   const leader = await cluster.untilLed(FIRST_REGION);
   const { storeId } = leader.peer;
@@ -33,7 +33,7 @@ test('whoever waits for a lease hears of it when the store closes', async () => 
   assert.equal(await cluster.world.settle(outcome), 'not-leader');
 });
 
-test('whoever waits for a lease need not wait any more when the leader remains as the only voter', async () => {
+test('a request that waits for the leader lease proceeds when the leader becomes the only voter', async () => {
   const cluster = await Cluster.start({ seed: 15, stores: 2 });
   const leader = await cluster.untilLed(FIRST_REGION);
   const other = leader.region.peers.find(({ peerId }) => peerId !== leader.peer.peerId);
@@ -50,7 +50,7 @@ test('whoever waits for a lease need not wait any more when the leader remains a
   leader.read();
 });
 
-test('a group that cannot be put together fails the store, and who waits for it hears of that', async () => {
+test('an error while assembling a group commit fails the store and the waiting write', async () => {
   const cluster = await Cluster.start({ seed: 16, stores: 1 });
   const { store } = cluster.node(1);
   const outcome = new Promise<Error>((failed) => {

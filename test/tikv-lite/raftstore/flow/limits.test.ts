@@ -29,7 +29,7 @@ class Host {
   }
 }
 
-test('one hot region takes half of a store, and every further one leaves as much as it takes', () => {
+test('a hot region gets half of the proposal budget, and each further one half of the remainder', () => {
   const host = new Host();
   const [first, second, third] = [host.region(), host.region(), host.region()];
   assert.equal(host.fill(first, 10), 50);
@@ -38,7 +38,7 @@ test('one hot region takes half of a store, and every further one leaves as much
   assert.equal(host.fill(host.region(), 10), 6);
 });
 
-test('a region with nothing under way is refused by a full store only', () => {
+test('a region without pending proposals is throttled only if the limit of the store would be exceeded', () => {
   const host = new Host();
   const hot = host.region();
   host.fill(hot, 100);
@@ -46,12 +46,12 @@ test('a region with nothing under way is refused by a full store only', () => {
   assert.equal(host.flow.refusal(501, host.region())?.kind, 'server-is-busy');
 });
 
-test('a proposal larger than the limit is taken when nothing else is under way', () => {
+test('a proposal larger than the limit is accepted when no other is pending', () => {
   const host = new Host();
   assert.equal(host.flow.refusal(5 * LIMIT, host.region()), undefined);
 });
 
-test('what was answered makes room', () => {
+test('completed proposals release their share of the budget', () => {
   const host = new Host();
   const region = host.region();
   const taken = host.fill(region, 10);
@@ -60,7 +60,7 @@ test('what was answered makes room', () => {
   assert.equal(host.fill(region, 10), taken);
 });
 
-test('a log write that does not end lowers the limit, down to nothing', () => {
+test('a stalled Raft log write gradually lowers the proposal limit to zero', () => {
   const host = new Host();
   host.flow.logWriteBegins();
   const room: number[] = [];
@@ -76,7 +76,7 @@ test('a log write that does not end lowers the limit, down to nothing', () => {
   assert.equal(host.flow.pressure.level, 0);
 });
 
-test('every kind of backlog counts, and the worst gives the reason', () => {
+test('backpressure names the worst backlog: log write time, engine stall or log size', () => {
   const calm = { logWriteMs: 0, engineWaitMs: 0, raftLogSegments: 3 };
   assert.equal(pressureOf(calm).level, 0);
   assert.match(pressureOf({ ...calm, engineWaitMs: 3000 }).reason, /engine has taken no writes for 3000 ms/);
@@ -84,7 +84,7 @@ test('every kind of backlog counts, and the worst gives the reason', () => {
   assert.match(pressureOf({ ...calm, logWriteMs: 4000, engineWaitMs: 900 }).reason, /writing the raft log for 4000 ms/);
 });
 
-test('who is refused is told how long the store needs for what it has', () => {
+test('a throttled proposal gets the estimated time to drain the backlog as its backoff', () => {
   const host = new Host();
   for (let i = 0; i < 100; i++) {
     host.flow.logWriteBegins();
@@ -98,7 +98,7 @@ test('who is refused is told how long the store needs for what it has', () => {
   assert.deepEqual(details, { backOffMs: 250, estimatedWaitMs: 250 });
 });
 
-test('entries of other stores are taken until their sum is too much, and again when the log has them', () => {
+test('appends from other stores are refused above a byte limit, and accepted again after the log write', () => {
   const { flow } = new Host();
   const entries = [{ type: 'EntryNormal' as const, term: 1, index: 1, data: new Uint8Array(MAX_ARRIVED_BYTES / 4) }];
   const append = { type: 'MsgApp' as const, entries };
@@ -113,7 +113,7 @@ test('entries of other stores are taken until their sum is too much, and again w
   assert.equal(flow.arrivedBytes, 0);
 });
 
-test('small writes before a large value say nothing of its time, and a few pass beside it', () => {
+test('small writes do not inflate the wait estimate for a large value, and a few are admitted alongside it', () => {
   let nowMs = 0;
   const log = { segmentCount: 1, writtenBytes: 0 };
   const flow = new FlowControl({ log, monotonicMs: () => nowMs });

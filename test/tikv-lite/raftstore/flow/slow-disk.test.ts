@@ -43,7 +43,7 @@ class Writer {
   }
 }
 
-test('a hot region on a slow disk is refused, a quiet one beside it is not, and all is well again afterwards', async () => {
+test('on a slow disk, a hot region is throttled and a quiet one is not, until the disk recovers', async () => {
   const cluster = await Cluster.start({ seed: 11, stores: 3, maxProposalBytes: LIMIT });
   const [left] = await cluster.admin(FIRST_REGION, (leader) =>
     leader.admin.split([{ splitKey: 'm' as Key, ...cluster.splitIds(leader.region) }]),
@@ -95,7 +95,7 @@ test('a hot region on a slow disk is refused, a quiet one beside it is not, and 
   assert.deepEqual(after, { count: 0, bytes: 0 });
 });
 
-test('a disk that does not answer for seconds takes nothing more, and is reported as slow', async () => {
+test('a store whose disk stalls for seconds rejects proposals and raises its slow score', async () => {
   const cluster = await Cluster.start({ seed: 12, stores: 1, maxProposalBytes: LIMIT });
   const region = await cluster.untilLed(FIRST_REGION);
   const { store, machine } = cluster.node(1);

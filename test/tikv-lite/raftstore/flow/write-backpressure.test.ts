@@ -24,7 +24,7 @@ async function openBehind() {
   return { world, store, region, behind, waiter };
 }
 
-test('many keys wait until the engine has caught up, while a few are written', async () => {
+test('a bulk write waits until the engine has caught up, while small writes proceed', async () => {
   const { world, store, region, behind, waiter } = await openBehind();
   await world.settle(region.propose([put(keyOf('d1'), 'small')]));
   await world.run(10);
@@ -36,14 +36,14 @@ test('many keys wait until the engine has caught up, while a few are written', a
   await world.settle(store.close());
 });
 
-test('nobody waits for an engine that stands still', async () => {
+test('a bulk write stops waiting for a stalled engine after a timeout', async () => {
   const { world, store, waiter } = await openBehind();
   await world.run(STALL_MS + 1);
   assert.equal(waiter.isThrough, true);
   await world.settle(store.close());
 });
 
-test('a commit of many keys holds no latch while it waits for room', async () => {
+test('a large commit holds no latch while it waits under write backpressure', async () => {
   const cluster = await openCluster();
   let free = (): void => {};
   const room = new Promise<void>((resolve) => {

@@ -50,7 +50,7 @@ test('replicas agree while rows are written and deleted around the check', async
   assert.equal(result, 'consistent');
 });
 
-test('a follower that differs serves no reads, also after a restart, until it is rebuilt', async () => {
+test('a diverged follower serves no reads, also after a restart, until it is rebuilt', async () => {
   const { cluster, follower } = await start(2);
   await loseRow(cluster, follower);
   assert.deepEqual(await check(cluster), ['diverged', [follower.storeId], []]);
@@ -74,7 +74,7 @@ test('a follower that differs serves no reads, also after a restart, until it is
   assert.ok(follower.store.region(FIRST_REGION)?.readApplied().get(keyOf('dm')));
 });
 
-test('a leader that differs hands over, and does not take the leadership back', async () => {
+test('a diverged leader gives up leadership and does not regain it', async () => {
   const { cluster, leader } = await start(3);
   await loseRow(cluster, leader);
   assert.deepEqual(await check(cluster), ['diverged', [leader.storeId], []]);
@@ -85,7 +85,7 @@ test('a leader that differs hands over, and does not take the leadership back', 
   assert.ok((await cluster.untilLed(FIRST_REGION)).read().get(keyOf('dm')));
 });
 
-test('a replica that differs still completes a majority, even with the longest log', async () => {
+test('a diverged replica still counts towards a quorum, even if it has the longest log', async () => {
   const { cluster, leader, follower, other } = await start(4);
   await loseRow(cluster, follower);
   await check(cluster);
@@ -98,7 +98,7 @@ test('a replica that differs still completes a majority, even with the longest l
   assert.ok(heir.read().get(keyOf('db')) && heir.read().get(keyOf('dm')));
 });
 
-test('both parts of a split inherit the mark', async () => {
+test('both regions stay marked as diverged after a diverged replica splits', async () => {
   const { cluster, follower } = await start(5);
   await loseRow(cluster, follower);
   await check(cluster);
@@ -109,7 +109,7 @@ test('both parts of a split inherit the mark', async () => {
   assert.deepEqual(new Set(reportedRegions(follower)), new Set(parts.map(({ regionId }) => regionId)));
 });
 
-test('without a majority that agrees, no replica is marked', async () => {
+test('no replica is marked as diverged unless a majority agrees on the hash', async () => {
   const { cluster, leader, follower, other } = await start(6);
   other.crash();
   assert.deepEqual(await check(cluster), ['incomplete', [], [other.storeId]]);
@@ -141,7 +141,7 @@ test('the periodic check finds a replica that differs', async () => {
   checks.close();
 });
 
-test('no check is proposed while a store may not know its commands', async () => {
+test('no consistency check is proposed while a store may not support its commands', async () => {
   const cluster = await Cluster.start({ seed: 9, stores: 3, features: featuresAt(BASELINE_FEATURE_VERSION) });
   await assert.rejects(check(cluster), /once the upgrade is finished/);
 });

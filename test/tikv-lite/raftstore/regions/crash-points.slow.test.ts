@@ -100,7 +100,7 @@ async function split(cluster: Cluster, ...keys: string[]): Promise<void> {
     .catch(() => {});
 }
 
-test('nothing is lost or doubled, wherever the power is cut while a region splits', async () => {
+test('a power cut at any point of a split loses and duplicates no data', async () => {
   for (let steps = 0; steps < 90; steps += 5) {
     const run = await begin(6000 + steps);
     await split(run.cluster, 'h', 'p');
@@ -109,7 +109,7 @@ test('nothing is lost or doubled, wherever the power is cut while a region split
   }
 });
 
-test('nor while neighbours merge', async () => {
+test('a power cut at any point of a merge loses and duplicates no data', async () => {
   for (let steps = 0; steps < 120; steps += 6) {
     const seed = 7000 + steps;
     const run = await begin(seed);

@@ -43,7 +43,7 @@ test('a proposal wakes its region on all stores, and no other', async () => {
   for (const node of cluster.nodes) assert.deepEqual(node.contents(data), ['dz=2']);
 });
 
-test('a read renews the lease of a region that slept', async () => {
+test('a read renews the expired lease of a hibernated leader', async () => {
   const cluster = await asleep(23, 1);
   const leader = cluster.nodes.map(({ store }) => store.region(FIRST_REGION)).find((one) => one?.isLeader === true);
   await cluster.world.run(2000);
@@ -52,7 +52,7 @@ test('a read renews the lease of a region that slept', async () => {
   assert.equal(cluster.leaderOf(FIRST_REGION), leader);
 });
 
-test('reads keep the leader awake alone, with half as many heartbeats', async () => {
+test('under a read-only load, followers hibernate and the leader sends half as many heartbeats', async () => {
   const cluster = await Cluster.start({ seed: 28, stores: 3 });
   await cluster.put(FIRST_REGION, 'dz', '1');
   const read = async (ms: number): Promise<void> => {
@@ -78,7 +78,7 @@ test('reads keep the leader awake alone, with half as many heartbeats', async ()
   await cluster.until('all sleep without readers', () => sleepers(cluster).every((count) => count === 1));
 });
 
-test('a store that dies is noticed by the sleepers, and every region gets a leader', async () => {
+test('hibernated regions elect new leaders when the store of their leader crashes', async () => {
   const cluster = await asleep(24, 10);
   const led = new Map<number, RegionId[]>();
   for (const { storeId, store } of cluster.nodes) {
@@ -104,7 +104,7 @@ test('hibernated leaders on a store that can send but not receive are replaced',
   await cluster.until('the other stores lead every region', () => ledByOthers().length === 4, 7000);
 });
 
-test('a store that was away only briefly finds its regions asleep and joins them', async () => {
+test('all regions hibernate again after a store restarts', async () => {
   const cluster = await asleep(25, 3);
   const follower =
     cluster.nodes.find(({ store }) => store.regions.every((region) => !region.isLeader)) ?? cluster.node(1);
@@ -113,7 +113,7 @@ test('a store that was away only briefly finds its regions asleep and joins them
   await cluster.until('all sleep again', () => sleepers(cluster).every((count) => count === 3), 60_000);
 });
 
-test('a replica that slept through its removal asks, and goes', async () => {
+test('a hibernated replica that missed its removal is eventually destroyed', async () => {
   const cluster = await asleep(26, 3);
   const speaking = new Set<RegionId>();
   cluster.onSend = ({ regionId }) => speaking.add(regionId);
@@ -133,7 +133,7 @@ test('a replica that slept through its removal asks, and goes', async () => {
   await cluster.until('the replica is gone', () => store.region(regionId) === undefined, 20 * 60_000);
 });
 
-test('a sleeping leader tells of followers whose store is gone', async () => {
+test('a hibernated leader reports a follower on a crashed store as down', async () => {
   const cluster = await asleep(27, 4);
   const [leader] = cluster.nodes.flatMap(({ store }) => store.regions.filter((region) => region.isLeader));
   assert.ok(leader !== undefined);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Cluster, FIRST_REGION } from '../cluster.ts';
 
-test('a leader that commits its own removal, which nobody else hears of, leaves a region that works', async () => {
+test('a region stays available if its leader commits its own removal and the other voter misses the commit', async () => {
   const cluster = await Cluster.start({ seed: 81, stores: 2 });
   await cluster.put(FIRST_REGION, 'da', '1');
   const leader = await cluster.untilLed(FIRST_REGION);
@@ -33,7 +33,7 @@ test('a leader that commits its own removal, which nobody else hears of, leaves 
   await cluster.put(FIRST_REGION, 'dc', '1');
 });
 
-test('a leader that removes the only other voter, which hears of it before it applies it, and then forgets it', async () => {
+test('a leader recovers as the only voter if it crashes before persisting that the other voter was removed', async () => {
   const cluster = await Cluster.start({ seed: 82, stores: 2 });
   await cluster.put(FIRST_REGION, 'da', '1');
   const leader = await cluster.untilLed(FIRST_REGION);

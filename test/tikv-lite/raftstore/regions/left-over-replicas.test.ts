@@ -77,7 +77,7 @@ function regionsOn(cluster: Cluster, storeId: number): readonly RegionId[] {
   return cluster.node(storeId).store.regions.map(({ regionId }) => regionId);
 }
 
-test('a snapshot of a region takes the place of one that was merged into it', async () => {
+test('a snapshot of a merge target replaces the stale replica of the merge source', async () => {
   const { cluster, regions, away } = await threeRegions({ seed: 61, stores: 3 });
   const [left, middle, right] = regions;
   await merge(cluster, left, middle);
@@ -96,7 +96,7 @@ test('a snapshot of a region takes the place of one that was merged into it', as
   assert.deepEqual(regionsOn(cluster, away), [middle, right]);
 });
 
-test('whoever was merged into a region that left the store goes, and makes room for the next replica', async () => {
+test('a stale merge source is destroyed if its target was removed from the store, and a new replica can join', async () => {
   const { cluster, regions, away } = await threeRegions({ seed: 62, stores: 3 });
   const [left, middle, right] = regions;
   await merge(cluster, left, middle);
@@ -125,7 +125,7 @@ async function mergeUnseen({ cluster, regions: [left, middle], away }: Parts): P
   return second;
 }
 
-test('whoever was merged into a region whose replica never came to life here goes', async () => {
+test('a stale merge source is destroyed if its target was never initialized on the store', async () => {
   const parts = await threeRegions({ seed: 65, stores: 3 });
   const { cluster, regions, away } = parts;
   const [, middle, right] = regions;
@@ -135,7 +135,7 @@ test('whoever was merged into a region whose replica never came to life here goe
   await cluster.until('both are gone', () => regionsOn(cluster, away).join() === String(right), 60_000);
 });
 
-test('a replica comes to life where one of a region that was merged into its own still is', async () => {
+test('a new replica of a merge target initializes on a store that still has the stale source', async () => {
   const parts = await threeRegions({ seed: 66, stores: 3 });
   const { cluster, regions, away } = parts;
   const [, middle, right] = regions;
@@ -146,7 +146,7 @@ test('a replica comes to life where one of a region that was merged into its own
   assert.deepEqual(regionsOn(cluster, away), [middle, right]);
 });
 
-test('a replica that was removed unheard makes room for a part of its region', async () => {
+test('a replica that missed its removal is destroyed to admit a region that was split off from it', async () => {
   const { cluster, regions, away } = await threeRegions({ seed: 63, stores: 3 });
   const [, middle] = regions;
   const { region } = await cluster.untilLed(middle);
@@ -169,7 +169,7 @@ test('a replica that was removed unheard makes room for a part of its region', a
   assert.ok(!regionsOn(cluster, away).includes(middle));
 });
 
-test('a replica that is only behind is not taken for one that is left over', async () => {
+test('a replica is not destroyed as stale until its region confirms that, and an overlapping snapshot is refused', async () => {
   const { cluster, regions, away } = await threeRegions({ seed: 64, stores: 3 });
   const [left, middle, right] = regions;
   await merge(cluster, left, middle);
@@ -189,7 +189,7 @@ test('a replica that is only behind is not taken for one that is left over', asy
   assert.deepEqual(regionsOn(cluster, away), [middle, right]);
 });
 
-test('what a removed replica left when its store died before clearing it goes with the next start', async () => {
+test('the data of a removed replica is deleted at the next start if the store crashed before clearing it', async () => {
   const cluster = await Cluster.start({ seed: 66, stores: 3 });
   for (const key of ['da', 'dm', 'dz']) await cluster.put(FIRST_REGION, key, LARGE);
   const { peer: leader, region } = await cluster.untilLed(FIRST_REGION);

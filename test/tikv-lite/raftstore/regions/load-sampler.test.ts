@@ -23,7 +23,7 @@ function commit(sampler: LoadSampler, keys: readonly string[]): void {
   sampler.noteWrite(operations, keys.length, 100 * keys.length);
 }
 
-test('the reported keys divide the load evenly, however many requests there were', () => {
+test('the sampled split keys divide the load evenly for any number of requests', () => {
   for (const count of [1000, 50_000]) {
     const keys = keysAfter(count, (sampler, _, any) => sampler.noteRead(rowKey(any), 1, 100, false));
     const median = keys[LOAD_KEYS / 2] ?? '';
@@ -36,13 +36,13 @@ test('raw keys are reported unescaped', () => {
   assert.match(keys[0] ?? '', /^row\d{6}$/);
 });
 
-test('writes of single rows and large batches can be split', () => {
+test('both single-row writes and large batches yield split keys', () => {
   assert.equal(keysAfter(1000, (sampler, _, any) => commit(sampler, [rowKey(any)])).length, LOAD_KEYS);
   const batch = Array.from({ length: 500 }, (_, i) => rowKey(i));
   assert.equal(keysAfter(200, (sampler) => commit(sampler, batch)).length, LOAD_KEYS);
 });
 
-test('no keys are reported for one key, increasing keys, or commits that a split would cut in two', () => {
+test('no split keys are reported for one hot key, increasing keys, or commits that would span the split', () => {
   assert.deepEqual(
     keysAfter(1000, (sampler) => sampler.noteRead(rowKey(1), 1, 100, false)),
     [],

@@ -22,7 +22,7 @@ async function pastLeases(cluster: Cluster): Promise<void> {
   await cluster.world.run(15_000);
 }
 
-test('the only replica that is left leads, drops the lost ones, and serves what it has', async () => {
+test('unsafe recovery makes the only surviving replica the leader, removes the lost peers and keeps its data', async () => {
   const cluster = await Cluster.start({ seed: 1, stores: 3 });
   await cluster.put(FIRST_REGION, 'd1', 'kept');
   await cluster.world.run(1000);
@@ -51,7 +51,7 @@ test('the only replica that is left leads, drops the lost ones, and serves what 
   assert.equal(valueAt(cluster, FIRST_REGION, 'd2'), 'new');
 });
 
-test('two of five: the one with the longer log leads, and the other follows it', async () => {
+test('unsafe recovery with two of five replicas keeps the writes of the one with the longer log', async () => {
   const cluster = await Cluster.start({ seed: 2, stores: 5 });
   await cluster.put(FIRST_REGION, 'd1', 'everywhere');
   await cluster.world.run(1000);
@@ -75,7 +75,7 @@ test('two of five: the one with the longer log leads, and the other follows it',
   assert.equal(valueAt(cluster, FIRST_REGION, 'd2'), 'not on store 1');
 });
 
-test('a learner that is all that is left becomes the voter', async () => {
+test('unsafe recovery promotes a learner that is the only surviving replica', async () => {
   const cluster = await Cluster.start({ seed: 3, stores: 3, voters: [1, 2] });
   await cluster.put(FIRST_REGION, 'd1', 'kept');
   const learner = cluster.newPeerOn(3, 'learner');
@@ -91,7 +91,7 @@ test('a learner that is all that is left becomes the voter', async () => {
   assert.equal(valueAt(cluster, FIRST_REGION, 'd1'), 'kept');
 });
 
-test('a joint state in which the majority was lost is left', async () => {
+test('unsafe recovery leaves a joint configuration that has lost its quorum', async () => {
   const cluster = await Cluster.start({ seed: 4, stores: 5, voters: [1, 2, 3] });
   await cluster.put(FIRST_REGION, 'd1', 'kept');
   const [four, five] = [cluster.newPeerOn(4), cluster.newPeerOn(5)];
@@ -129,7 +129,7 @@ test('a joint state in which the majority was lost is left', async () => {
   assert.equal(valueAt(cluster, FIRST_REGION, 'd1'), 'kept');
 });
 
-test('an empty region begins where nothing is left, and outlives a power cut', async () => {
+test('unsafe recovery creates an empty region that survives a power cut', async () => {
   const cluster = await Cluster.start({ seed: 5, stores: 2, voters: [1] });
   cluster.node(1).crash();
   const region: Region = {
@@ -148,7 +148,7 @@ test('an empty region begins where nothing is left, and outlives a power cut', a
   assert.deepEqual(cluster.leaderOf(region.regionId)?.region, region);
 });
 
-test('a replica that others have replaced goes', async () => {
+test('unsafe recovery destroys a replica that the plan removes', async () => {
   const cluster = await Cluster.start({ seed: 6, stores: 3 });
   for (const lost of [2, 3]) cluster.node(lost).crash();
   const { replicas } = await order(cluster, 1, { remove: [FIRST_REGION] });

@@ -17,7 +17,7 @@ async function refused(change: Promise<unknown>): Promise<void> {
   await assert.rejects(change, (error) => error instanceof RegionError && error.kind === 'invalid-change');
 }
 
-test('a removed replica leaves a tombstone, and its data goes', async () => {
+test('a removed replica leaves a tombstone, and its data is deleted', async () => {
   const cluster = await Cluster.start({ seed: 11, stores: 3 });
   await cluster.put(FIRST_REGION, 'da', '1');
   const leader = await cluster.untilLed(FIRST_REGION);
@@ -38,7 +38,7 @@ test('a removed replica leaves a tombstone, and its data goes', async () => {
   assert.equal(node.store.region(FIRST_REGION), undefined);
 });
 
-test('an ex-member that was cut off is told that it is none any more', async () => {
+test('a replica removed during a partition is destroyed after it heals, without causing an election', async () => {
   const cluster = await Cluster.start({ seed: 12, stores: 3 });
   const leader = await cluster.untilLed(FIRST_REGION);
   const away = memberBeside(leader);
@@ -54,7 +54,7 @@ test('an ex-member that was cut off is told that it is none any more', async () 
   assert.equal(leader.term, before, 'the ex-member disturbed nobody');
 });
 
-test('a replica that stayed behind alone goes as well, whoever of the former members it asks', async () => {
+test('a removed replica is destroyed even if it can reach only another removed peer', async () => {
   const cluster = await Cluster.start({ seed: 13, stores: 3 });
   const leader = await cluster.untilLed(FIRST_REGION);
   const [first, second] = leader.region.peers.filter(({ peerId }) => peerId !== leader.peer.peerId);
@@ -72,7 +72,7 @@ test('a replica that stayed behind alone goes as well, whoever of the former mem
   await cluster.put(FIRST_REGION, 'da', '1');
 });
 
-test('voters go through demotion when several change at once', async () => {
+test('several voters cannot be removed at once, but can be demoted to learners', async () => {
   const cluster = await Cluster.start({ seed: 14, stores: 3 });
   const leader = await cluster.untilLed(FIRST_REGION);
   const [first, second] = leader.region.peers.filter(({ peerId }) => peerId !== leader.peer.peerId);
@@ -109,7 +109,7 @@ test('voters go through demotion when several change at once', async () => {
   await cluster.put(FIRST_REGION, 'dc', '3');
 });
 
-test('what the rules forbid is refused', async () => {
+test('invalid membership changes and leader transfers are rejected and leave the epoch unchanged', async () => {
   const cluster = await Cluster.start({ seed: 15, stores: 4, voters: [1, 2, 3] });
   const leader = await cluster.untilLed(FIRST_REGION);
   const other = memberBeside(leader);
@@ -125,7 +125,7 @@ test('what the rules forbid is refused', async () => {
   assert.deepEqual(leader.region.epoch, { confVer: 1, version: 1 });
 });
 
-test('learners change one by one: no member of the region would show that raft is in a joint state', async () => {
+test('a change of several learners at once is rejected, and succeeds one learner at a time', async () => {
   const cluster = await Cluster.start({ seed: 18, stores: 5, voters: [1, 2, 3] });
   await cluster.untilLed(FIRST_REGION);
   const [fourth, fifth] = [4, 5].map((storeId) => ({ ...cluster.newPeerOn(storeId), role: 'learner' as const }));
@@ -140,7 +140,7 @@ test('learners change one by one: no member of the region would show that raft i
   await cluster.put(FIRST_REGION, 'da', '1');
 });
 
-test('leadership is handed to the peer that is asked for', async () => {
+test('after a leader transfer the target leads, and the old leader names it in not-leader', async () => {
   const cluster = await Cluster.start({ seed: 16, stores: 3 });
   const leader = await cluster.untilLed(FIRST_REGION);
   const next = memberBeside(leader);
@@ -153,7 +153,7 @@ test('leadership is handed to the peer that is asked for', async () => {
   );
 });
 
-test('a leader that hands over has no lease, and a new term when nobody took it', async () => {
+test('a leader transfer suspends the lease, and the leader serves in a new term if the transfer fails', async () => {
   const cluster = await Cluster.start({ seed: 17, stores: 3 });
   const leader = await cluster.untilLed(FIRST_REGION);
   const next = memberBeside(leader);
@@ -165,7 +165,7 @@ test('a leader that hands over has no lease, and a new term when nobody took it'
   assert.equal(cluster.leaderOf(FIRST_REGION), leader);
 });
 
-test('a leader that is asked to hand over to itself goes on as before', async () => {
+test('a leader transfer to the leader itself keeps its lease and term', async () => {
   const cluster = await Cluster.start({ seed: 47, stores: 3 });
   const leader = await cluster.untilLed(FIRST_REGION);
   const { term } = leader;

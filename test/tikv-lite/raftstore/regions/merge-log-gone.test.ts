@@ -58,7 +58,7 @@ async function untilMerged(cluster: Cluster, source: RegionId): Promise<void> {
   assert.equal(Buffer.from(leader.read().get('da' as Key) ?? []).toString(), '2');
 }
 
-test('the leaders come together when the replica beside the target lacks what must travel', async () => {
+test('a merge completes if the source replica on the store of the target leader has truncated needed entries', async () => {
   const { cluster, source } = await aboutToMerge(61);
   const target = (await cluster.untilLed(TARGET)).region;
   for (const storeId of [2, 3]) replica(cluster, storeId, source).log.release('applied');
@@ -70,7 +70,7 @@ test('the leaders come together when the replica beside the target lacks what mu
   await untilMerged(cluster, source);
 });
 
-test('what must travel is kept from the proposal of the merge on', async () => {
+test('the entries that a merge needs are protected from log truncation once the merge is proposed', async () => {
   const { cluster, source } = await aboutToMerge(62);
   const target = (await cluster.untilLed(TARGET)).region;
   const leader = replica(cluster, 1, source);
@@ -89,7 +89,7 @@ test('what must travel is kept from the proposal of the merge on', async () => {
   await untilMerged(cluster, source);
 });
 
-test('a leader that cannot bring the replica beside the target up leaves that to one that can', async () => {
+test('a merge completes if a new source leader has truncated the entries that a lagging replica needs', async () => {
   const cluster = await Cluster.start({ seed: 63, stores: 3 });
   const source = await splitLeft(cluster);
   await lead(cluster, source, 2);

@@ -46,7 +46,7 @@ for (const [name, seed, stores] of [
   ['one store', 41, 1],
   ['three stores', 42, 3],
 ] as const) {
-  test(`the left neighbour becomes part of the right one, on ${name}`, async () => {
+  test(`a region merges into its right neighbor and keeps its data, on ${name}`, async () => {
     const { cluster, left, right } = await twoRegions({ seed, stores });
     await merge(cluster, left, right);
     const region = await untilMerged(cluster, left, right);
@@ -59,7 +59,7 @@ for (const [name, seed, stores] of [
   });
 }
 
-test('the right neighbour becomes part of the left one, and the pair can be split and merged again', async () => {
+test('a region merges into its left neighbor, and the result can be split and merged again', async () => {
   const { cluster, left, right } = await twoRegions({ seed: 43, stores: 3 });
   await merge(cluster, right, left);
   await untilMerged(cluster, right, left);
@@ -75,7 +75,7 @@ test('the right neighbour becomes part of the left one, and the pair can be spli
   await cluster.until('all have it', () => cluster.nodes.every((node) => node.contents(DATA).length === 3));
 });
 
-test('a source that was stopped takes nothing, and goes on when its target has changed', async () => {
+test('a merge source rejects requests, and serves again when a split of the target rolls the merge back', async () => {
   const { cluster, left, right } = await twoRegions({ seed: 44, stores: 3 });
   const target = await cluster.untilLed(right);
   const before = target.region;
@@ -97,7 +97,7 @@ test('a source that was stopped takes nothing, and goes on when its target has c
   assert.equal(cluster.leaderOf(left)?.region.range.end, regionKeyOf('m' as Key));
 });
 
-test('a store that was away during the merge catches up with both', async () => {
+test('a store that was partitioned during a merge catches up on the source and the target', async () => {
   const { cluster, left, right } = await twoRegions({ seed: 45, stores: 3 });
   const leaders = [cluster.leaderOf(left)?.peer.storeId, cluster.leaderOf(right)?.peer.storeId];
   const away = cluster.nodes.find(({ storeId }) => !leaders.includes(storeId))?.storeId ?? 0;
@@ -113,7 +113,7 @@ test('a store that was away during the merge catches up with both', async () => 
   await cluster.until('it has all', () => cluster.node(away).contents(DATA).join() === 'da=1,db=2,dc=3,dz=1');
 });
 
-test('what the rules forbid is refused', async () => {
+test('a merge is rejected if the target is not adjacent, has a stale epoch or is on different stores', async () => {
   const { cluster, left, right } = await twoRegions({ seed: 46, stores: 3 });
   const [part] = await cluster.admin(right, (leader) =>
     leader.admin.split([{ splitKey: regionKeyOf('t' as Key), ...cluster.splitIds(leader.region) }]),
@@ -136,7 +136,7 @@ test('what the rules forbid is refused', async () => {
   await refused(smaller);
 });
 
-test('observers see the target with its new range before the source goes', async () => {
+test('observers see the new range of the merge target before the source is removed', async () => {
   const seen: string[] = [];
   const observer: RegionObserver = {
     lostLeadership: (regionId) => seen.push(`lost ${regionId}`),
@@ -170,7 +170,7 @@ test('a replayed merge waits for the split that made its source', async () => {
   await cluster.until('all have it', () => cluster.nodes.every((node) => node.contents(DATA).length === 4));
 });
 
-test('a merge into a region that itself becomes part of another is refused or taken back', async () => {
+test('all keys are served again after a merge into a region that is itself being merged', async () => {
   const { cluster, left, right } = await twoRegions({ seed: 49, stores: 3 });
   const [middle] = await cluster.admin(right, (leader) =>
     leader.admin.split([{ splitKey: regionKeyOf('t' as Key), ...cluster.splitIds(leader.region) }]),

@@ -24,7 +24,7 @@ async function refusal(cluster: Cluster, storeId: number): Promise<RegionError> 
   throw new Error('the read was not refused');
 }
 
-test('every replica reads what was acknowledged before, awake or asleep', async () => {
+test('a read index read on any replica sees all acknowledged writes, also in a hibernated region', async () => {
   const cluster = await Cluster.start({ seed: 1, stores: 3 });
   for (let i = 0; i < 20; i++) {
     await cluster.put(FIRST_REGION, KEY, `${i}`);
@@ -36,7 +36,7 @@ test('every replica reads what was acknowledged before, awake or asleep', async 
   for (const storeId of [3, 2, 1]) assert.equal(await valueAt(cluster, storeId), '19');
 });
 
-test('with lost messages, too', async () => {
+test('under message loss, a read index read returns the latest value or read-index-not-ready', async () => {
   const cluster = await Cluster.start({ seed: 2, stores: 3 });
   cluster.loss = 0.1;
   for (let i = 0; i < 20; i++) {
@@ -48,7 +48,7 @@ test('with lost messages, too', async () => {
   }
 });
 
-test('a follower that is cut off refuses, and so does a leader', async () => {
+test('a partitioned leader or follower fails reads with read-index-not-ready', async () => {
   const cluster = await Cluster.start({ seed: 3, stores: 3 });
   await cluster.put(FIRST_REGION, KEY, 'old');
   const leader = await cluster.untilLed(FIRST_REGION);
@@ -65,7 +65,7 @@ test('a follower that is cut off refuses, and so does a leader', async () => {
   assert.equal((await refusal(cluster, follower)).kind, 'read-index-not-ready');
 });
 
-test('a replica that lacks entries reads when it has them', async () => {
+test('a read on a lagging follower waits until the missing entries are applied', async () => {
   const cluster = await Cluster.start({ seed: 4, stores: 3 });
   await cluster.put(FIRST_REGION, KEY, 'before');
   const leader = await cluster.untilLed(FIRST_REGION);
@@ -78,7 +78,7 @@ test('a replica that lacks entries reads when it has them', async () => {
   assert.equal(await valueAt(cluster, behind), 'after');
 });
 
-test('the leader of a read elsewhere prepares for its timestamp first', async () => {
+test('a follower read waits until the observers on the leader have processed its timestamp', async () => {
   const asked: { readonly storeId: StoreId; readonly readTs: Ts }[] = [];
   const waiting: (() => void)[] = [];
   const cluster: Cluster = await Cluster.start({
@@ -110,7 +110,7 @@ test('the leader of a read elsewhere prepares for its timestamp first', async ()
   assert.equal(Buffer.from(reader.get(KEY) ?? []).toString(), 'one');
 });
 
-test('a leader that woke up asks at once whether it still leads', async () => {
+test('a hibernated leader with an expired lease confirms its leadership in one round trip', async () => {
   const cluster = await Cluster.start({ seed: 6, stores: 3 });
   await cluster.put(FIRST_REGION, KEY, 'one');
   const leader = await cluster.untilLed(FIRST_REGION);
@@ -125,7 +125,7 @@ test('a leader that woke up asks at once whether it still leads', async () => {
   assert.equal(Buffer.from(leader.read().get(KEY) ?? []).toString(), 'one');
 });
 
-test('a region that is stopped for a merge is not read', async () => {
+test('a follower read of a merge source fails with proposal-in-merging-mode', async () => {
   const cluster = await Cluster.start({ seed: 7, stores: 3 });
   await cluster.put(FIRST_REGION, KEY, 'one');
   const ids = cluster.splitIds((await cluster.untilLed(FIRST_REGION)).region);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Key, StoreId } from '../../../../base/index.ts';
 import { Cluster, FIRST_REGION } from '../cluster.ts';
 
-test('a follower that was told of as down is told of as well as soon as it is back', async () => {
+test('a follower that was reported as down is reported as recovered as soon as it returns', async () => {
   const recovered: StoreId[] = [];
   const cluster = await Cluster.start({
     seed: 51,
@@ -31,7 +31,7 @@ test('a follower that was told of as down is told of as well as soon as it is ba
   assert.deepEqual(leader.statistics.report().pendingPeers, []);
 });
 
-test('a new leader calls nobody pending for longer than it takes to hear of them', async () => {
+test('a new leader stops reporting peers as pending once they respond', async () => {
   let recovered = 0;
   const cluster = await Cluster.start({ seed: 52, stores: 3, observers: () => [{ recovered: () => recovered++ }] });
   await cluster.untilLed(FIRST_REGION);

@@ -4,7 +4,7 @@ import { regionKeyOf } from '../../../../tikv-lite/raftstore/region-keys.ts';
 import { Cluster, FIRST_REGION } from '../cluster.ts';
 
 /** The ids for the split were allocated when the region had fewer peers. */
-test('a split that a change of members overtook is refused where it is applied', async () => {
+test('a split is rejected at apply time if a membership change was applied before it', async () => {
   const cluster = await Cluster.start({ seed: 5, stores: 3, voters: [1, 2] });
   const leader = await cluster.untilLed(FIRST_REGION);
   const splits = [{ splitKey: regionKeyOf('m' as never), ...cluster.splitIds(leader.region) }];

@@ -135,7 +135,7 @@ test('the middle of a region is found on request', async () => {
   assert.ok(key !== undefined && key > regionKeyOf(rowKey(40)) && key < regionKeyOf(rowKey(60)), key);
 });
 
-test('between two keys lies a key unless they are neighbours', () => {
+test('between() returns a key strictly between two keys, unless they are equal or adjacent', () => {
   const key = fc
     .array(fc.integer({ min: 0, max: 255 }), { maxLength: 14 })
     .map((bytes) => String.fromCharCode(...bytes) as Key);

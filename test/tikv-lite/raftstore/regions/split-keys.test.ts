@@ -18,7 +18,7 @@ function rowKey(i: number): Key {
   return (recordPrefix(7519 as TableId) + handle.toString('latin1')) as Key;
 }
 
-test('a large table behind small ones is divided evenly', async () => {
+test('the split keys divide a large table evenly when small tables precede it', async () => {
   const engine = new MemoryEngine();
   const value = Buffer.alloc(100, 1);
   const keys: readonly Key[] = ['mDB:1' as Key, 't\x80' as Key, ...Array.from({ length: ROWS }, (_, i) => rowKey(i))];

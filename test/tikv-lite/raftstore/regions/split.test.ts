@@ -14,7 +14,7 @@ async function splitAt(cluster: Cluster, regionId: RegionId, ...keys: readonly s
   );
 }
 
-test('the original keeps the rightmost part, and every part serves on three stores', async () => {
+test('after a split, the original region keeps the rightmost range and all regions serve on three stores', async () => {
   const cluster = await Cluster.start({ seed: 1, stores: 3 });
   for (const key of ['da', 'dm', 'dz']) await cluster.put(FIRST_REGION, key, `${key}1`);
   const parts = await splitAt(cluster, FIRST_REGION, 'b', 'n');
@@ -44,7 +44,7 @@ test('the original keeps the rightmost part, and every part serves on three stor
   for (const other of contents) assert.deepEqual(other, contents[0]);
 });
 
-test('proposals made before a split are refused with the regions there are now', async () => {
+test('a proposal with the epoch from before a split fails with epoch-not-match and the current regions', async () => {
   const cluster = await Cluster.start({ seed: 2, stores: 3 });
   const leader = await cluster.untilLed(FIRST_REGION);
   const { version, confVer } = leader.epoch;
@@ -68,7 +68,7 @@ test('proposals made before a split are refused with the regions there are now',
   assert.equal(leader.read().get('da' as Key), undefined);
 });
 
-test('splits that the region cannot make are refused', async () => {
+test('a split is rejected if its keys are missing, unsorted, on the boundary or outside the region', async () => {
   const cluster = await Cluster.start({ seed: 3, stores: 1 });
   await splitAt(cluster, FIRST_REGION, 'm');
   const refused = async (...keys: string[]): Promise<void> => {
@@ -83,7 +83,7 @@ test('splits that the region cannot make are refused', async () => {
   await refused();
 });
 
-test('observers see every part before anything can be read there', async () => {
+test('observers are notified of a split before the new regions serve reads', async () => {
   const seen: string[] = [];
   const observer: RegionObserver = {
     split: (parent, parts) => {
@@ -107,7 +107,7 @@ test('observers see every part before anything can be read there', async () => {
   assert.equal(cluster.node(1).store.regionOf('m' as Key)?.regionId, FIRST_REGION);
 });
 
-test('a follower that was away during the split makes the parts when it is back', async () => {
+test('a follower that was partitioned during a split creates the new regions when it catches up', async () => {
   const cluster = await Cluster.start({ seed: 5, stores: 3 });
   const leader = await cluster.untilLed(FIRST_REGION);
   const away = cluster.nodes.find(({ storeId }) => storeId !== leader.peer.storeId)?.storeId ?? 0;

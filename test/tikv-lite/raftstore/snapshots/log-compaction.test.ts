@@ -26,7 +26,7 @@ test('the log of a replicated region stays small, and members that keep up need 
   assert.equal(cluster.snapshotsSent, 0);
 });
 
-test('a member that was away for long gets a snapshot and not the log, which does not wait for it', async () => {
+test('a long-partitioned follower does not block log truncation and catches up by snapshot', async () => {
   const cluster = await Cluster.start({ seed: 22, stores: 3 });
   await write(cluster, 0, 20, 1000);
   const leader = await cluster.untilLed(FIRST_REGION);
@@ -46,7 +46,7 @@ test('a member that was away for long gets a snapshot and not the log, which doe
   await untilAllEqual(cluster);
 });
 
-test('a member that was away for a moment is served from the log', async () => {
+test('a follower that was down briefly catches up from the log without a snapshot', async () => {
   const cluster = await Cluster.start({ seed: 23, stores: 3 });
   await write(cluster, 0, 5, 1000);
   const leader = await cluster.untilLed(FIRST_REGION);

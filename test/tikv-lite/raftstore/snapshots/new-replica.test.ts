@@ -53,7 +53,7 @@ test('a new replica gets the data by snapshot, and the entries after it', async 
   await untilEqual(cluster, 1, 3);
 });
 
-test('a crash of the receiver anywhere ends with the same data', async () => {
+test('a replica that crashes while receiving a snapshot ends up with the same data and no staging file', async () => {
   for (let run = 0; run < 8; run++) {
     const cluster = await Cluster.start({ seed: 200 + run, stores: 2, voters: [1] });
     await fill(cluster, 40, 20_000);
@@ -76,7 +76,7 @@ test('a crash of the receiver anywhere ends with the same data', async () => {
   }
 });
 
-test('a snapshot whose sender falls silent is given up, and the next one is taken', async () => {
+test('a snapshot whose sender stalls is abandoned, and the next one is accepted', async () => {
   const cluster = await Cluster.start({ seed: 12, stores: 2, voters: [1] });
   await fill(cluster, 10, 100);
   cluster.silentSnapshots = 1;

@@ -43,7 +43,7 @@ async function begin(seed: number): Promise<Beginning> {
   return { cluster, leader, away, own };
 }
 
-test('a replica that goes while its snapshot waits for a checkpoint leaves nothing in the way of the next one', async () => {
+test('a replica removed while its snapshot waits for a checkpoint does not block a new replica', async () => {
   const { cluster, leader, away, own } = await begin(31);
   const flushes = holdFlushes(away);
   await cluster.admin(FIRST_REGION, (one) =>
@@ -77,7 +77,7 @@ test('a replica that goes while its snapshot waits for a checkpoint leaves nothi
   await cluster.until('it works', isEqual);
 });
 
-test('a read that waits while a snapshot is applied is refused in time, and does not keep the store from closing', async () => {
+test('a read that waits for a snapshot to be applied times out, and does not keep the store from closing', async () => {
   const { cluster, away, own } = await begin(32);
   cluster.isolate(away.storeId);
   await write(cluster, 5, 200, 20_000);
