@@ -21,13 +21,15 @@ const CHUNK_BYTES = 256 << 10;
 const SPARE_BYTES = 4;
 const FIRST_ENTRIES = 1024;
 const LEAF_ENTRIES = 128;
+/** The length of an abbreviated key. It reaches the row id of an index entry, and the timestamp of an old version. */
+const ABBREVIATION_WORDS = 4;
 /** Indexing this many entries takes about a millisecond. */
 const MAX_UNINDEXED_ENTRIES = 512;
 /** Each entry has three links: to its chunk, and to the older and the newer entry of its key. */
 const LINKS = 3;
 const [CHUNK, OLDER, NEWER] = [0, 1, 2];
-/** The places, the links, and two words in a leaf that is half full. */
-const ENTRY_BYTES = 4 * (PLACES + LINKS + 4);
+/** The places, the links, and a slot in a leaf that is half full. */
+const ENTRY_BYTES = 4 * (PLACES + LINKS + 2 * (1 + ABBREVIATION_WORDS));
 
 /** All chunks share one array of places. */
 interface Chunk extends Entries {
@@ -36,7 +38,7 @@ interface Chunk extends Entries {
 
 export interface Leaf {
   readonly entries: Int32Array;
-  /** For each entry, the four bytes of its key that follow the prefix. */
+  /** For each entry, the first bytes of its key that follow the prefix. */
   readonly abbreviations: Int32Array;
   /** The length of the prefix that the leaf's bounds share, and with them every key that can belong to it. */
   prefixLength: number;
@@ -113,11 +115,10 @@ export class Memtable {
     }
     position.leaf = low - 1;
     const { entries, abbreviations, prefixLength, count } = leaves[low - 1]!;
-    const abbreviation = abbreviate(place.view, place.keyStart + prefixLength, place.keyEnd);
+    abbreviate(place.view, place.keyStart + prefixLength, place.keyEnd, sought, 0);
     for (low = 0, high = count; low < high; ) {
       const middle = (low + high) >>> 1;
-      const other = abbreviations[middle]!;
-      const order = other < abbreviation ? -1 : other > abbreviation ? 1 : this.compare(entries[middle]!, place);
+      const order = compareToSought(abbreviations, middle) || this.compare(entries[middle]!, place);
       if (order === 0) {
         position.slot = middle;
         return true;
@@ -238,12 +239,17 @@ export class Memtable {
   #insert(position: Position, entry: number): void {
     const leaf = this.#leaves[position.leaf]!;
     const { entries, abbreviations } = leaf;
-    for (let slot = leaf.count; slot > position.slot; slot--) {
-      entries[slot] = entries[slot - 1]!;
-      abbreviations[slot] = abbreviations[slot - 1]!;
+    const slot = position.slot++;
+    if (slot < leaf.count) {
+      entries.copyWithin(slot + 1, slot, leaf.count);
+      abbreviations.copyWithin(
+        ABBREVIATION_WORDS * (slot + 1),
+        ABBREVIATION_WORDS * slot,
+        ABBREVIATION_WORDS * leaf.count,
+      );
     }
-    abbreviations[position.slot] = this.#abbreviationOf(entry, leaf.prefixLength);
-    entries[position.slot++] = entry;
+    entries[slot] = entry;
+    this.#abbreviate(leaf, slot);
     if (++leaf.count < LEAF_ENTRIES) return;
     this.#split(position.leaf);
     if (position.slot <= leaf.count) return;
@@ -256,7 +262,7 @@ export class Memtable {
     const half = LEAF_ENTRIES / 2;
     const upper = newLeaf();
     upper.entries.set(lower.entries.subarray(half));
-    upper.abbreviations.set(lower.abbreviations.subarray(half));
+    upper.abbreviations.set(lower.abbreviations.subarray(ABBREVIATION_WORDS * half));
     upper.prefixLength = lower.prefixLength;
     upper.count = half;
     lower.count = half;
@@ -273,18 +279,18 @@ export class Memtable {
     while (length < upperBound.length && lowerBound[length] === upperBound[length]) length++;
     if (length === leaf.prefixLength) return;
     leaf.prefixLength = length;
-    for (let slot = 0; slot < leaf.count; slot++)
-      leaf.abbreviations[slot] = this.#abbreviationOf(leaf.entries[slot]!, length);
+    for (let slot = 0; slot < leaf.count; slot++) this.#abbreviate(leaf, slot);
   }
 
-  #abbreviationOf(entry: number, prefixLength: number): number {
-    const at = PLACES * entry;
-    return abbreviate(this.chunkOf(entry).view, this.#places[at]! + prefixLength, this.#places[at + 1]!);
+  #abbreviate({ entries, abbreviations, prefixLength }: Leaf, slot: number): void {
+    const at = PLACES * entries[slot]!;
+    const { view } = this.chunkOf(entries[slot]!);
+    abbreviate(view, this.#places[at]! + prefixLength, this.#places[at + 1]!, abbreviations, slot);
   }
 }
 
 function newLeaf(): Leaf {
-  const words = new Int32Array(2 * LEAF_ENTRIES);
+  const words = new Int32Array((1 + ABBREVIATION_WORDS) * LEAF_ENTRIES);
   return {
     entries: words.subarray(0, LEAF_ENTRIES),
     abbreviations: words.subarray(LEAF_ENTRIES),
@@ -293,11 +299,25 @@ function newLeaf(): Leaf {
   };
 }
 
-/** Returns four bytes, padded with zeros, as a signed number that sorts as they do. */
-function abbreviate(view: DataView, start: number, end: number): number {
-  let word = 0;
-  for (let at = start; at < start + 4; at++) word = (word << 8) | (at < end ? view.getUint8(at) : 0);
-  return word ^ (1 << 31);
+/** Stores the first bytes, padded with zeros, as big-endian words. */
+function abbreviate(view: DataView, start: number, end: number, target: Int32Array, slot: number): void {
+  for (let word = 0, at = start; word < ABBREVIATION_WORDS; word++, at += 4) {
+    let bits = 0;
+    if (at + 4 <= end) bits = view.getInt32(at);
+    else for (let byte = 0; at + byte < end; byte++) bits |= view.getUint8(at + byte) << (24 - 8 * byte);
+    target[ABBREVIATION_WORDS * slot + word] = bits;
+  }
+}
+
+/** The abbreviation of the key that a search looks for. */
+const sought = new Int32Array(ABBREVIATION_WORDS);
+
+function compareToSought(abbreviations: Int32Array, slot: number): number {
+  for (let word = 0; word < ABBREVIATION_WORDS; word++) {
+    const bits = abbreviations[ABBREVIATION_WORDS * slot + word]!;
+    if (bits !== sought[word]) return bits >>> 0 < sought[word]! >>> 0 ? -1 : 1;
+  }
+  return 0;
 }
 
 function doubled(numbers: Int32Array): Int32Array<ArrayBuffer> {
