@@ -172,7 +172,15 @@ export class DirectoryTarget implements BackupTarget {
     const local = await this.#lockLocally(`LOCK.${machine ?? 'local'}.pid`);
     try {
       const lease = await LeaseLock.take(this.#env, this, machine);
-      return { release: () => lease.release().finally(() => local.release()) };
+      return {
+        release: async () => {
+          try {
+            await lease.release();
+          } finally {
+            await local.release();
+          }
+        },
+      };
     } catch (error) {
       await local.release();
       throw error;
