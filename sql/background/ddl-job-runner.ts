@@ -12,10 +12,11 @@ import { LOST_NOTICE_MS, notifiedTask } from '../../tikv-lite/index.ts';
 import { takeBack } from '../execution/ddl/online-job.ts';
 import { runWithValues } from '../protocol/mysql/bound-query.ts';
 import type { Catalog } from '../schema/catalog/catalog.ts';
-import { type DdlJob, decodeJob, encodeJob } from '../schema/catalog/ddl-job.ts';
+import type { DdlJob } from '../schema/catalog/ddl-job.ts';
 import { isSameLease } from '../schema/catalog/job-lease.ts';
 import { runningJobsOf } from '../schema/catalog/job-list.ts';
 import { JobLost, JobRecorder } from '../schema/catalog/job-recorder.ts';
+import { encodeRecord, readRecord } from '../schema/catalog/json-records.ts';
 import { runningJobKey } from '../schema/catalog/meta-keys.ts';
 import { inTransaction } from '../schema/catalog/metadata-transaction.ts';
 import type { ClientSession } from '../session/dispatch/client-session.ts';
@@ -47,7 +48,7 @@ export class DdlJobRunner {
       pollMs: POLL_MS,
       delayMs: POLL_MS,
       notifiedMs: () => (this.#hasSeenJobs || !this.#spatial.isComplete ? POLL_MS : LOST_NOTICE_MS),
-      round: () => this.#look(),
+      round: () => this.#poll(),
     });
   }
 
@@ -64,7 +65,7 @@ export class DdlJobRunner {
     await this.#spatial.close();
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     const jobs = await runningJobsOf(this.#catalog.storage);
     this.#hasSeenJobs = jobs.length > 0;
     for (const job of jobs) {
@@ -80,13 +81,12 @@ export class DdlJobRunner {
   #takeOver(found: DdlJob): Promise<DdlJob | undefined> {
     const { storage, leases } = this.#catalog;
     return inTransaction(storage, async (transaction) => {
-      const stored = await transaction.get(runningJobKey(found.id));
-      const job = stored && decodeJob(stored);
+      const job = await readRecord<DdlJob>(transaction, runningJobKey(found.id));
       if (job === undefined || !isSameLease(job, found)) return undefined;
       const lease = await leases.acquire(transaction, job);
       if (lease === undefined) return undefined;
       const own = { ...job, ...lease, connectionId: OWN_CONNECTION };
-      transaction.put(runningJobKey(job.id), encodeJob(own));
+      transaction.put(runningJobKey(job.id), encodeRecord(own));
       return own;
     });
   }

@@ -7,12 +7,13 @@
 import { type Env, PeriodicTask, reportIfBug } from '../../base/index.ts';
 import { findTimeZone, SqlError } from '../../engine/index.ts';
 import { quoteQualified } from '../../parser/index.ts';
-import { type Transaction, TransactionError } from '../../tikv-lite/index.ts';
+import { TransactionError } from '../../tikv-lite/index.ts';
 import { dueAt, isOver } from '../execution/program/event-times.ts';
 import { writeBinlogNote } from '../schema/catalog/binlog-records.ts';
 import type { Catalog } from '../schema/catalog/catalog.ts';
 import { encodeCounter, parseCounter } from '../schema/catalog/id-allocator.ts';
 import { isSameLease, type JobLease } from '../schema/catalog/job-lease.ts';
+import { encodeRecord, readRecord } from '../schema/catalog/json-records.ts';
 import { eventLeaseKey, eventTimeKey } from '../schema/catalog/meta-keys.ts';
 import { inTransaction } from '../schema/catalog/metadata-transaction.ts';
 import { runEvent } from '../session/commands/programs/run-event.ts';
@@ -30,11 +31,6 @@ const MAX_RUNNING = 16;
 
 /** An event has no client to send its error to. `event` is its name with the database. */
 export type EventFailureListener = (event: string, error: unknown) => void;
-
-async function readLease(transaction: Transaction, id: number): Promise<JobLease | undefined> {
-  const value = await transaction.get(eventLeaseKey(id));
-  return value && (JSON.parse(Buffer.from(value).toString()) as JobLease);
-}
 
 export class EventScheduler {
   readonly #env: Env;
@@ -60,7 +56,11 @@ export class EventScheduler {
     this.#server = server;
     this.#sessions = sessions;
     this.#openedSeconds = Math.floor(env.clock.nowMs() / 1000);
-    this.#rounds = new PeriodicTask({ timers: env.timers, intervalMs: POLL_MS, round: () => this.#look() });
+    this.#rounds = new PeriodicTask({
+      timers: env.timers,
+      intervalMs: POLL_MS,
+      round: () => this.#runDue(this.#events()),
+    });
   }
 
   start(): void {
@@ -73,11 +73,6 @@ export class EventScheduler {
     const running = [...this.#running.values()];
     for (const { session } of running) session.kill('query');
     await Promise.all(running.map(({ done }) => done));
-  }
-
-  #look(): Promise<void> | undefined {
-    const events = this.#events();
-    return events.length === 0 ? undefined : this.#runDue(events);
   }
 
   #events(): readonly ProgramInfo[] {
@@ -116,11 +111,11 @@ export class EventScheduler {
     try {
       return await inTransaction(storage, async (transaction) => {
         if (Number(parseCounter(await transaction.get(eventTimeKey(id)))) >= due) return 'passed';
-        const lease = await leases.acquire(transaction, await readLease(transaction, id));
+        const lease = await leases.acquire(transaction, await readRecord<JobLease>(transaction, eventLeaseKey(id)));
         if (lease === undefined) return 'later';
         transaction.put(eventTimeKey(id), encodeCounter(BigInt(due)));
         if (isMissed) return 'passed';
-        transaction.put(eventLeaseKey(id), Buffer.from(JSON.stringify(lease)));
+        transaction.put(eventLeaseKey(id), encodeRecord(lease));
         return lease;
       });
     } catch (error) {
@@ -132,7 +127,8 @@ export class EventScheduler {
   /** If this fails, the event stays with this server, which tries again after the next occurrence. */
   async #release(id: number, lease: JobLease): Promise<void> {
     await inTransaction(this.#catalog.storage, async (transaction) => {
-      if (isSameLease(await readLease(transaction, id), lease)) transaction.delete(eventLeaseKey(id));
+      if (isSameLease(await readRecord<JobLease>(transaction, eventLeaseKey(id)), lease))
+        transaction.delete(eventLeaseKey(id));
     }).catch(reportIfBug);
   }
 

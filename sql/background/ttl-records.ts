@@ -5,6 +5,7 @@
 
 import { type Key, keyOf, prefixRange } from '../../base/index.ts';
 import type { Reader, Transaction } from '../../tikv-lite/index.ts';
+import { decodeRecord, encodeRecord, readRecord } from '../schema/catalog/json-records.ts';
 import { scanAll } from '../schema/catalog/range-scans.ts';
 
 const STATUS_PREFIX = 'mshoal:ttl:table:';
@@ -55,41 +56,31 @@ function statusKey(identity: number): Key {
   return keyOf(`${STATUS_PREFIX}${identity}`);
 }
 
-function decode<T>(value: Uint8Array): T {
-  return JSON.parse(Buffer.from(value).toString()) as T;
-}
-
-function encode(record: unknown): Buffer {
-  return Buffer.from(JSON.stringify(record));
-}
-
 export async function readTtlStatus(reader: Reader, identity: number): Promise<TtlStatus> {
-  const value = await reader.get(statusKey(identity));
-  return value === undefined ? { identity } : decode(value);
+  return (await readRecord<TtlStatus>(reader, statusKey(identity))) ?? { identity };
 }
 
 export async function readTtlStatuses(reader: Reader): Promise<readonly TtlStatus[]> {
-  return (await scanAll(reader, prefixRange(keyOf(STATUS_PREFIX)))).map(({ value }) => decode(value));
+  return (await scanAll(reader, prefixRange(keyOf(STATUS_PREFIX)))).map(({ value }) => decodeRecord(value));
 }
 
 /** Returns the ended jobs, oldest first. */
 export async function readTtlHistory(reader: Reader): Promise<readonly TtlJob[]> {
   const pairs = await scanAll(reader, prefixRange(keyOf(HISTORY_PREFIX)));
-  return pairs.map(({ value }) => decode<TtlJob>(value)).sort((left, right) => left.updateMs - right.updateMs);
+  return pairs.map(({ value }) => decodeRecord<TtlJob>(value)).sort((left, right) => left.updateMs - right.updateMs);
 }
 
 /** Stores `job` as the table's current job. If it has ended, it becomes the last job and enters the history. */
 export async function putTtlJob(transaction: Transaction, status: TtlStatus, job: TtlJob): Promise<void> {
   const { identity } = status;
   if (job.status === 'running') {
-    transaction.put(statusKey(identity), encode({ ...status, current: job }));
+    transaction.put(statusKey(identity), encodeRecord({ ...status, current: job }));
     return;
   }
-  transaction.put(statusKey(identity), encode({ identity, last: job }));
-  const stored = await transaction.get(ENDED_COUNT);
-  const count = stored === undefined ? 0 : decode<number>(stored);
-  transaction.put(keyOf(`${HISTORY_PREFIX}${count % HISTORY_JOBS}`), encode(job));
-  transaction.put(ENDED_COUNT, encode(count + 1));
+  transaction.put(statusKey(identity), encodeRecord({ identity, last: job }));
+  const count = (await readRecord<number>(transaction, ENDED_COUNT)) ?? 0;
+  transaction.put(keyOf(`${HISTORY_PREFIX}${count % HISTORY_JOBS}`), encodeRecord(job));
+  transaction.put(ENDED_COUNT, encodeRecord(count + 1));
 }
 
 export function deleteTtlStatus(transaction: Transaction, identity: number): void {

@@ -7,7 +7,7 @@
 import { type Logger, PeriodicTask, pause, reportIfBug, Task } from '../../base/index.ts';
 import { identityOf, SqlError, type TableInfo } from '../../engine/index.ts';
 import type { Catalog } from '../schema/catalog/catalog.ts';
-import type { CatalogSnapshot } from '../schema/catalog/catalog-snapshot.ts';
+import { allTables, type CatalogSnapshot } from '../schema/catalog/catalog-snapshot.ts';
 import { isSameLease } from '../schema/catalog/job-lease.ts';
 import { inTransaction } from '../schema/catalog/metadata-transaction.ts';
 import { isActive, isFractional, ttlOf } from '../schema/catalog/table-ttl.ts';
@@ -54,7 +54,7 @@ export async function whyTtlIsPaused(server: ServerContext): Promise<string | un
 /** What this gateway remembers about a table, so that it reads the table's status only when a job may be due. */
 interface Tracked {
   readonly table: ExpiringTable;
-  nextLookMs: number;
+  nextCheckMs: number;
   failures: number;
   /** The last batch that could not be deleted. The job goes through it again, one row at a time. */
   failedBatch?: { readonly jobId: string; readonly end: string };
@@ -125,7 +125,7 @@ export class TtlScheduler {
     this.#followSchema();
     if (this.#tracked.size === 0 || pausingVariable(this.#server) !== undefined) return [];
     const nowMs = this.#nowMs;
-    return [...this.#tracked.values()].filter(({ nextLookMs }) => nextLookMs <= nowMs);
+    return [...this.#tracked.values()].filter(({ nextCheckMs }) => nextCheckMs <= nowMs);
   }
 
   #followSchema(): void {
@@ -141,7 +141,10 @@ export class TtlScheduler {
         if (earlier?.table(database.name, info.name) !== info) this.#reportFraction(database.name, info);
         if (table === undefined) continue;
         const known = before.get(identityOf(info));
-        this.#tracked.set(identityOf(info), known?.table.info === info ? known : { table, nextLookMs: 0, failures: 0 });
+        this.#tracked.set(
+          identityOf(info),
+          known?.table.info === info ? known : { table, nextCheckMs: 0, failures: 0 },
+        );
       }
     }
     if ([...before.keys()].some((identity) => !this.#tracked.has(identity))) this.#hasLostTables = true;
@@ -163,7 +166,7 @@ export class TtlScheduler {
     if (due.length === 0) return;
     // A gateway of an earlier version would ignore REMOVE TTL.
     if ((await whyTtlIsPaused(this.#server)) !== undefined || !(await this.#catalog.features.isActive('row-expiry'))) {
-      for (const tracked of due) tracked.nextLookMs = this.#nowMs + RETRY_MS;
+      for (const tracked of due) tracked.nextCheckMs = this.#nowMs + RETRY_MS;
       return;
     }
     for (const tracked of due) {
@@ -173,7 +176,7 @@ export class TtlScheduler {
       try {
         await this.#serve(tracked, new TtlWorker(this.#catalog, session, tracked.table));
       } catch (err) {
-        tracked.nextLookMs = this.#nowMs + RETRY_MS;
+        tracked.nextCheckMs = this.#nowMs + RETRY_MS;
         const table = `${tracked.table.database}.${tracked.table.info.name}`;
         if (!this.#rounds.isClosed) this.#logger?.warn({ table, err }, 'a row expiry job failed; it will be resumed');
       } finally {
@@ -191,8 +194,7 @@ export class TtlScheduler {
   async #forgetLostTables(): Promise<void> {
     await inTransaction(this.#catalog.storage, async (transaction) => {
       const { databases } = await this.#catalog.reload();
-      const tables = [...databases.values()].flatMap((database) => [...database.tables.values()]);
-      const settings = new Map(tables.map((table) => [identityOf(table) as number, ttlOf(table)]));
+      const settings = new Map(allTables(databases).map((table) => [identityOf(table) as number, ttlOf(table)]));
       for (const status of await readTtlStatuses(transaction)) {
         const ttl = settings.get(status.identity);
         if (status.current !== undefined && !isActive(ttl))
@@ -228,12 +230,12 @@ export class TtlScheduler {
       if (current?.owner === leases.owner) return current;
       if (current === undefined) {
         const isRepeated = last?.status === 'finished' && isJobOf({ ...last, tableId: table.info.id }, table);
-        tracked.nextLookMs = isRepeated ? last.startMs + table.ttl.jobIntervalMs : 0;
-        if (tracked.nextLookMs > this.#nowMs) return undefined;
+        tracked.nextCheckMs = isRepeated ? last.startMs + table.ttl.jobIntervalMs : 0;
+        if (tracked.nextCheckMs > this.#nowMs) return undefined;
       }
       const lease = await leases.acquire(transaction, current);
       if (lease === undefined) {
-        tracked.nextLookMs = this.#nowMs + Math.min(RETRY_MS, table.ttl.jobIntervalMs);
+        tracked.nextCheckMs = this.#nowMs + Math.min(RETRY_MS, table.ttl.jobIntervalMs);
         return undefined;
       }
       const job = current ?? (await this.#newJob(table, worker, lease.epoch));

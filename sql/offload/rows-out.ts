@@ -1,10 +1,10 @@
 /** Encodes the rows of a query that runs in a child process in the client's protocol, and sends them to the server. */
 
 import type { Batch } from '../../engine/index.ts';
-import { binaryWriter, writeBinaryRow } from '../protocol/mysql/messages/binary-row.ts';
+import { writeBinaryRow } from '../protocol/mysql/messages/binary-row.ts';
 import { encodedColumns } from '../protocol/mysql/messages/encoded-columns.ts';
 import type { ResultCharset } from '../protocol/mysql/messages/result-charset.ts';
-import { textWriter, type ValueWriter, writeTextRow } from '../protocol/mysql/messages/text-row.ts';
+import { type ValueWriter, writeTextRow } from '../protocol/mysql/messages/text-row.ts';
 import type { RowFormat } from '../protocol/mysql/session-port.ts';
 import { PacketBuffer } from '../protocol/mysql/wire/packet-buffer.ts';
 import type { ResultColumn } from '../statement/result.ts';
@@ -27,7 +27,7 @@ export class RowsOut implements RowsSink<Batch> {
   ) {
     this.#window = window;
     this.#format = format;
-    const encoded = encodedColumns(columns, charset, textWriter, binaryWriter);
+    const encoded = encodedColumns(columns, charset);
     this.#writers = format === 'binary' ? encoded.binaryWriters : encoded.textWriters;
   }
 

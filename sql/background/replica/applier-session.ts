@@ -7,8 +7,9 @@ import { type Key, type KeyRange, type KvPair, prefixRange } from '../../../base
 import { sqlErrors } from '../../../engine/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
 import { writeBinlogNote } from '../../schema/catalog/binlog-records.ts';
+import { decodeRecord } from '../../schema/catalog/json-records.ts';
 import { firstPage } from '../../schema/catalog/range-scans.ts';
-import { decodeProgress, movedTo, progressKey, putProgress } from '../../schema/catalog/replica-progress.ts';
+import { movedTo, progressKey, putProgress } from '../../schema/catalog/replica-progress.ts';
 import type { ClientSession } from '../../session/dispatch/client-session.ts';
 import { NO_CLIENT, resultOf } from '../../session/dispatch/internal-session.ts';
 import type { SqlSessionFactory } from '../../session/dispatch/session-factory.ts';
@@ -115,7 +116,7 @@ export class ApplierSession {
       returnValues: true,
     };
     const value = (await transaction.lockKeys([key], options)).values.get(key);
-    const stored = value && decodeProgress(value);
+    const stored = value && decodeRecord<ReplicaProgress>(value);
     if (stored?.epoch !== before.epoch || stored.version !== before.version) throw sqlErrors.queryInterrupted();
     const progress = movedTo(position, before.epoch, transaction);
     putProgress(transaction, this.#channel, progress);

@@ -49,10 +49,9 @@ export async function applyLog(server: ServerContext, sessions: SqlSessionFactor
   const outcomes = await Promise.allSettled(
     [applier.run(), fill(queue, log, task)].map((work) => work.finally(() => queue.end())),
   );
-  let discarded: readonly string[] = [];
-  await inTransaction(storage, async (transaction) => {
+  const discarded = await inTransaction(storage, async (transaction) => {
     transaction.delete(progressKey(CHANNEL));
-    discarded = await discardPrepared(transaction, CHANNEL);
+    return discardPrepared(transaction, CHANNEL);
   });
   for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
   for (const xid of discarded)

@@ -6,11 +6,11 @@
 import { PeriodicTask, reportIfBug } from '../../../base/index.ts';
 import { LOST_NOTICE_MS, notifiedTask } from '../../../tikv-lite/index.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
+import { encodeRecord } from '../../schema/catalog/json-records.ts';
 import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
 import {
   type ChannelReport,
   editChannel,
-  encodeRecord,
   leaseOf,
   readChannels,
   reportKey,

@@ -34,14 +34,9 @@ import { expressionColumn, refreshedExpression } from './functional-index.ts';
 import { buildIndex, checkKeyColumn, type IndexedTable, type IndexRequest } from './index-definition.ts';
 import { optionsPlaced, partitionPlaced } from './placement-options.ts';
 import { sameStoredFormat } from './stored-form.ts';
-import { asKeyColumn, buildCheck, type CheckRequest, columnChecks, ownPart } from './table-definition.ts';
+import { asKeyColumn, buildCheck, type CheckRequest, columnChecks, columnIndexes } from './table-definition.ts';
 import type { DraftIndex, TableDraft } from './table-draft.ts';
 import { readOptions } from './table-options.ts';
-
-export interface AlterEnvironment {
-  readonly context: DdlContext;
-  readonly database: string;
-}
 
 type ActionOf<K extends ddl.AlterTableAction['kind']> = Extract<ddl.AlterTableAction, { kind: K }>;
 
@@ -50,11 +45,11 @@ function tableCollation(draft: TableDraft): Collation {
 }
 
 export function applyActions(
-  environment: AlterEnvironment,
+  context: DdlContext,
+  database: string,
   draft: TableDraft,
   actions: readonly ddl.AlterTableAction[],
 ): void {
-  const { context } = environment;
   for (const action of actions) applyOption(context, draft, action);
   for (const action of actions) dropConstraints(draft, action);
   draft.dropUnusedExpressions();
@@ -64,7 +59,7 @@ export function applyActions(
     const column = changeColumn(context, draft, action);
     if (column !== undefined) built.set(action, column);
   }
-  draft.followNames(environment.database);
+  draft.followNames(database);
   for (const action of actions) {
     if (action.kind === 'add-column') {
       const column = addColumn(context, draft, action);
@@ -80,7 +75,7 @@ export function applyActions(
   );
   changeIndexes(draft, actions);
   for (const action of actions) setEnforcement(draft, action);
-  addKeys(environment, draft, actions, built);
+  addKeys(context, database, draft, actions, built);
 }
 
 /** Records an action that has no effect because of IF EXISTS or IF NOT EXISTS. */
@@ -358,7 +353,8 @@ function setEnforcement(draft: TableDraft, action: ddl.AlterTableAction): void {
 
 /** Adds the indexes and constraints from column definitions and ADD actions, in statement order. */
 function addKeys(
-  { context, database }: AlterEnvironment,
+  context: DdlContext,
+  database: string,
   draft: TableDraft,
   actions: readonly ddl.AlterTableAction[],
   built: ReadonlyMap<ddl.AlterTableAction, BuiltColumn>,
@@ -369,11 +365,8 @@ function addKeys(
   for (const action of actions) {
     const column = built.get(action);
     if (column !== undefined) {
-      const parts = [ownPart(column.column)];
-      if (column.primaryKey) indexes.push({ type: 'primary', name: undefined, parts, options: undefined });
-      if (column.unique) indexes.push({ type: 'unique', name: undefined, parts, options: undefined });
       foreignKeys.push(...column.references);
-      indexes.push(...column.references.map(impliedIndex));
+      indexes.push(...columnIndexes(column));
       checks.push(...columnChecks(column));
     }
     if (action.kind !== 'add-constraint') continue;

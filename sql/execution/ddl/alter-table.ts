@@ -26,12 +26,10 @@ import { explainLostJob } from '../../schema/catalog/job-recorder.ts';
 import { refuseMerged } from '../../schema/catalog/merged-tables.ts';
 import { isSameTable } from '../../schema/catalog/meta-json.ts';
 import { autoIncrementKey, rowIdKey, tableKey } from '../../schema/catalog/meta-keys.ts';
-import { firstPage } from '../../schema/catalog/range-scans.ts';
 import { beginCopy, endCopy } from '../../schema/catalog/unfinished-changes.ts';
 import { withNewRanges } from '../../schema/partition/new-ranges.ts';
 import { promotedKey } from '../../schema/table/promoted-key.ts';
 import { type RowValue, tableRules } from '../../schema/table/table-rules.ts';
-import { scanRecords } from '../../schema/table/table-scan.ts';
 import { hasExpressionDefault } from '../dml/assigned-value.ts';
 import { applyActions } from './alter-actions.ts';
 import { checkPartitionedChange, checkPartitionedReplica, withPartitioning } from './alter-partitioning.ts';
@@ -50,11 +48,12 @@ import { checkExistingRows } from './existing-rows.ts';
 import { warnOfDuplicateIndexes, withSpatialEntries } from './index-definition.ts';
 import { isPartitionAction, managePartitions } from './manage-partitions.ts';
 import { onlineChange } from './online-change.ts';
-import { addedIndexes, dropIndexes, isSmall, mayDropOnline, requireUnchanged } from './online-index.ts';
+import { addedIndexes, dropIndexes, mayDropOnline, requireUnchanged, SMALL_ROWS } from './online-index.ts';
 import { errorOf, OnlineJob, tableBefore } from './online-job.ts';
 import { checkOwnIndexes, checkReferences, updateReferencing } from './reference-check.ts';
 import { rowMapping, strictInsert } from './row-mapping.ts';
 import { clusteredOrder, type OrderColumn, requestedOrder, sortedKeys } from './row-order.ts';
+import { hasFewerRows } from './scan-rows.ts';
 import { withAlteredSharding } from './sharding.ts';
 import { needsCopy } from './stored-form.ts';
 import {
@@ -89,7 +88,7 @@ export async function alterTable(context: DdlContext, node: ddl.AlterTable): Pro
   // The applier has given a replicated statement its source's meaning, and the source has accepted it.
   const isReplicated = context.statement.replicatedStep !== undefined;
   const actions = isReplicated ? node.actions : actionsAfterGeneratedKey(node, before);
-  applyActions({ context: { ...context, hasSpatialEntries }, database }, draft, actions);
+  applyActions({ ...context, hasSpatialEntries }, database, draft, actions);
   const expiring = withAlteredTtl(context, before, draft.finish(context), node.actions);
   if (resumed === undefined) checkExpiryPrivilege(context, database, before, expiring);
   const sharded = await withAlteredSharding(context, before, expiring, node.actions);
@@ -119,7 +118,8 @@ export async function alterTable(context: DdlContext, node: ddl.AlterTable): Pro
   const rows = await apply(applying, database, before, after, log, order).catch(explainLostJob);
   warnOfDuplicateIndexes(context, database, after, before.indexes);
   if (context.catalog.ids.isOrdered(before) !== context.catalog.ids.isOrdered(after)) forgetAllocators(context, before);
-  if (node.actions.some((action) => action.kind === 'options' && startsAutoIncrement(action))) {
+  const options = node.actions.flatMap((action) => (action.kind === 'options' ? action.options : []));
+  if (options.some(({ kind }) => kind === 'auto-increment')) {
     await restartAutoIncrement(context, currentTable(context, database, name));
   }
   if (target !== undefined) await renameTables(context, [{ from: { database, name }, to: target }]);
@@ -234,7 +234,7 @@ async function checkZeroDates(context: DdlContext, before: TableInfo, after: Tab
     ({ originDefault, name }) =>
       originDefault instanceof DateTime && originDefault.isZero && before.columns.every((old) => old.name !== name),
   );
-  if (column === undefined || (await isEmpty(context, before))) return;
+  if (column === undefined || (await hasFewerRows(context, before, 1))) return;
   throw zeroDateError(column, DateTime.zero, 1);
 }
 
@@ -244,20 +244,8 @@ async function checkNewGeometries(context: DdlContext, before: TableInfo, after:
     ({ type, generated, default: given }) =>
       type.geometry !== undefined && !type.nullable && generated === undefined && given.kind === 'none',
   );
-  if (lacksValue && context.statement.replicatedStep === undefined && !(await isEmpty(context, before)))
+  if (lacksValue && context.statement.replicatedStep === undefined && !(await hasFewerRows(context, before, 1)))
     throw sqlErrors.invalidUseOfNull();
-}
-
-async function isEmpty(context: DdlContext, table: TableInfo): Promise<boolean> {
-  const { storage } = context.catalog;
-  const reader = storage.snapshot(await storage.currentTs());
-  const scanner = scanRecords(reader, table, { limit: 1 });
-  const pairs = await firstPage(scanner, 1);
-  return pairs.length === 0;
-}
-
-function startsAutoIncrement(action: Extract<ddl.AlterTableAction, { kind: 'options' }>): boolean {
-  return action.options.some((option) => option.kind === 'auto-increment');
 }
 
 function currentTable(context: DdlContext, database: string, name: string): TableInfo {
@@ -270,18 +258,6 @@ function currentTable(context: DdlContext, database: string, name: string): Tabl
   if (table.view !== undefined) throw sqlErrors.wrongObject(database, name, 'BASE TABLE');
   refuseMerged(table);
   return table;
-}
-
-/** Replaces the table definition. The statement is retried if the table has changed since the draft was made. */
-function replaceUnchanged(
-  context: DdlContext,
-  schema: SchemaEdit,
-  database: string,
-  before: TableInfo,
-  after: TableInfo,
-): void {
-  requireUnchanged(schema, before);
-  replaceTable(context, schema, database, before, after);
 }
 
 /** Replaces the table definition. Fails if the table was dropped or replaced. */
@@ -316,7 +292,8 @@ async function alterInPlace(
   };
   if (added.length === 0) {
     await changeSchema(context, (schema) => {
-      replaceUnchanged(context, schema, database, before, after);
+      requireUnchanged(schema, before);
+      replaceTable(context, schema, database, before, after);
       discard(schema);
     });
   } else {
@@ -324,22 +301,6 @@ async function alterInPlace(
     if (dropped.length > 0) await context.catalog.change(discard);
   }
   return rows;
-}
-
-/** Indexes a small table in the same transaction as the schema change. Returns false if the table is too large. */
-async function addIndexesAtOnce(
-  context: DdlContext,
-  database: string,
-  before: TableInfo,
-  after: TableInfo,
-  added: readonly IndexInfo[],
-): Promise<boolean> {
-  if (!(await isSmall(context, before))) return false;
-  await changeSchema(context, async (schema) => {
-    replaceUnchanged(context, schema, database, before, after);
-    await addEntries(schema.transaction, after, added, context.statement.evaluation.timeZone);
-  });
-  return true;
 }
 
 /**
@@ -353,14 +314,24 @@ async function addIndexes(
   after: TableInfo,
   added: readonly IndexInfo[],
 ): Promise<void> {
-  if (await addIndexesAtOnce(context, database, before, after, added)) return;
+  // A small table is indexed in the same transaction as the schema change.
+  if (await hasFewerRows(context, before, SMALL_ROWS)) {
+    return changeSchema(context, async (schema) => {
+      requireUnchanged(schema, before);
+      replaceTable(context, schema, database, before, after);
+      await addEntries(schema.transaction, after, added, context.statement.evaluation.timeZone);
+    });
+  }
   const ids = new Set(added.map((index) => index.id));
   const writeOnly: TableInfo = {
     ...after,
     indexes: after.indexes.map((index) => (ids.has(index.id) ? { ...index, state: 'write-only' } : index)),
   };
   context.job?.reach({ state: 'running', schemaState: 'write-only' });
-  await changeSchema(context, (schema) => replaceUnchanged(context, schema, database, before, writeOnly));
+  await changeSchema(context, (schema) => {
+    requireUnchanged(schema, before);
+    replaceTable(context, schema, database, before, writeOnly);
+  });
   const zone = context.statement.evaluation.timeZone;
   const stored = added.filter((index) => !lacksSpatialEntries(index));
   try {
@@ -391,11 +362,7 @@ async function copyAltered(
   const { storage } = context.catalog;
   const copyIds: number[] = [];
   const empty = await changeSchema(context, (schema) => {
-    const nextId = (): number => {
-      const id = beginCopy(schema, before.id);
-      copyIds.push(id);
-      return id;
-    };
+    const nextId = (): number => beginCopy(schema, before.id, copyIds);
     return withNewRanges(draft, nextId(), nextId);
   });
   const after: TableInfo = {
@@ -414,11 +381,12 @@ async function copyAltered(
       ? copyTable(storage, before, after, mapping.map, timeZone, mapping.numbering.column && promotedKey(before))
       : copyInOrder(storage, before, after, mapping.map, timeZone, keys));
     if (mapping.numbering.hasGenerated) log('numbered');
-    // The copy has already evaluated all CHECK constraints.
+
     // The mapping has evaluated the checks, so only new foreign keys remain.
     await checkExistingRows(context, database, { ...after, foreignKeys: before.foreignKeys }, after);
     await changeSchema(context, async (schema) => {
-      replaceUnchanged(context, schema, database, before, after);
+      requireUnchanged(schema, before);
+      replaceTable(context, schema, database, before, after);
       endCopy(schema, ...copyIds);
       mayBeSwapped = true;
       const handedOut = (await context.catalog.ids.peek(autoIncrementKey(before.databaseId, before.id))) - 1n;

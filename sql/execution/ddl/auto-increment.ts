@@ -3,9 +3,8 @@
 import type { ColumnInfo, Datum, TableInfo } from '../../../engine/index.ts';
 import { encodeCounter, wholeId } from '../../schema/catalog/id-allocator.ts';
 import { autoIncrementKey } from '../../schema/catalog/meta-keys.ts';
-import { tableCodec } from '../../schema/table/table-codec.ts';
-import { eachPage, scanRecords } from '../../schema/table/table-scan.ts';
 import { changeSchema, type DdlContext } from './ddl-context.ts';
+import { scanRows } from './scan-rows.ts';
 
 /** Numbers the rows of a column that becomes AUTO_INCREMENT, as inserting them one after the other would. */
 export class RowNumbering {
@@ -67,17 +66,9 @@ export async function restartAutoIncrement(context: DdlContext, table: TableInfo
 }
 
 async function largestNumber(context: DdlContext, table: TableInfo, column: ColumnInfo): Promise<bigint> {
-  const { storage } = context.catalog;
-  const scanner = scanRecords(storage.snapshot(await storage.currentTs()), table, {});
-  const codec = tableCodec(table);
-  const decoder = codec.decoder([column.offset]);
-  const { timeZone } = context.statement.evaluation;
   let largest = 0n;
-  await eachPage(scanner, context.statement.evaluation, (page) => {
-    for (const { key, value } of page) {
-      const [number = null] = decoder.decode(codec.handleOf(key), value, timeZone);
-      if (number !== null && wholeId(number) > largest) largest = wholeId(number);
-    }
+  await scanRows(context, table, [column], (rows) => {
+    for (const [number = null] of rows) if (number !== null && wholeId(number) > largest) largest = wholeId(number);
   });
   return largest;
 }

@@ -107,7 +107,7 @@ export function copyTable(
       const oldHandle = source.handleOf(key);
       number++;
       const values = map(decoder.decode(oldHandle, value, zone), number);
-      const keepsRowId = isHidden(from) && isHidden(to);
+      const keepsRowId = source.hasRowId && target.codec.hasRowId;
       if (!keepsRowId) lastRowId++;
       const rowId = keepsRowId ? decodeIntHandle(oldHandle) : lastRowId;
       const handle = target.codec.handle(values, rowId, zone);
@@ -154,10 +154,6 @@ async function recordsAt(transaction: Transaction, keys: readonly Key[]): Promis
     if (value === undefined) throw sqlErrors.unknownError('an index has an entry without a row; run CHECK TABLE');
     return { key, value };
   });
-}
-
-function isHidden(table: TableInfo): boolean {
-  return !table.pkIsHandle && !table.isCommonHandle;
 }
 
 /** Returns the function that writes the entries of `indexes` for a batch of records. */

@@ -21,7 +21,7 @@ import type * as ddl from '../../../parser/index.ts';
 import { type CharsetDefaults, columnType, isStoredAsBytes } from '../../planning/binder/column-type.ts';
 import { expressionText } from '../../planning/binder/expression-text.ts';
 import { bindRowExpression } from '../../planning/binder/table-expression.ts';
-import { charsetCollation, type DdlContext, evaluateConstant } from './ddl-context.ts';
+import { charsetCollation, type DdlContext, evaluateConstant, warnOf } from './ddl-context.ts';
 import type { ForeignKeyRequest } from './foreign-key.ts';
 
 export interface BuiltColumn {
@@ -134,7 +134,7 @@ function commentOf({ statement }: DdlContext, definition: ddl.ColumnDefinition):
   if (characters.length > MAX_COMMENT) {
     const error = sqlErrors.tooLongFieldComment(definition.name.name, MAX_COMMENT);
     if (statement.evaluation.sqlMode.strict) throw error;
-    statement.warn({ level: 'Warning', errno: error.errno, message: error.message });
+    warnOf(statement, error);
   }
   return characters.slice(0, MAX_COMMENT).join('');
 }
@@ -211,7 +211,7 @@ export function defaultValue(
     const error = sqlErrors.blobCantHaveDefault(name);
     const isEmpty = value.kind === 'string' && value.value === '';
     if (!isEmpty || context.statement.evaluation.sqlMode.strict) throw error;
-    context.statement.warn({ level: 'Warning', errno: error.errno, message: error.message });
+    warnOf(context.statement, error);
     return { kind: 'none' };
   }
   const bound = bindRowExpression(value, '', [], context.environment);

@@ -9,7 +9,7 @@ import type * as ddl from '../../../parser/index.ts';
 import { quoteQualified } from '../../../parser/index.ts';
 import type { OutputColumn } from '../../planning/binder/block.ts';
 import { prepareQuery } from '../../planning/binder/prepare-query.ts';
-import { binlogSettingsKey, decodeBinlogSettings, EXACT_FORMAT } from '../../schema/catalog/binlog-records.ts';
+import { binlogSettingsKey, EXACT_FORMAT, hasEventFormat } from '../../schema/catalog/binlog-records.ts';
 import type { CopyTarget } from '../dml/copy-into-table.ts';
 import type { WrittenRow } from '../dml/written-rows.ts';
 import { type DdlContext, qualify } from './ddl-context.ts';
@@ -50,15 +50,15 @@ export async function createTableAsSelect(
   const names = output.map((item) => item.name);
   if (await comesWithRows(context, definition)) {
     const { changeNotes } = context.statement;
-    const isTold = changeNotes?.session?.tellsWrites === true && changeNotes.transaction?.isHidden !== true;
+    const logsRows = changeNotes?.session?.tellsWrites === true && changeNotes.transaction?.isHidden !== true;
     let rows: readonly WrittenRow[] = [];
     const tell = (written: readonly WrittenRow[]): void => {
       rows = written;
     };
     const fill = async (info: TableInfo): Promise<FilledWith<number>> => {
       // The rows of a partitioned table are read back from storage instead.
-      const told = isTold && info.partitioning === undefined ? tell : undefined;
-      const answer = await copy({ database, info, isHidden: true, tell: told }, names, select);
+      const onWritten = logsRows && info.partitioning === undefined ? tell : undefined;
+      const answer = await copy({ database, info, isHidden: true, tell: onWritten }, names, select);
       return { answer, rows };
     };
     return (await createFilledTable(context, definition, complete, fill)) ?? 0;
@@ -98,8 +98,7 @@ async function comesWithRows({ catalog, job }: DdlContext, node: ddl.CreateTable
     node.constraints.some(({ kind }) => kind === 'foreign-key') ||
     node.columns.some(({ options }) => options.some(({ kind }) => kind === 'references'));
   if (job === undefined || hasForeignKeys || node.partitioning !== undefined) return false;
-  const settings = await catalog.storage.getLatest(binlogSettingsKey);
-  return settings === undefined || (decodeBinlogSettings(settings).eventFormat ?? 1) >= EXACT_FORMAT;
+  return hasEventFormat(await catalog.storage.getLatest(binlogSettingsKey), EXACT_FORMAT);
 }
 
 /** Drops the table after a failure. Its creation was visible and logged, so the drop is a DDL job too. */
@@ -113,10 +112,6 @@ async function dropAgain(context: DdlContext, { table, start, end }: ddl.CreateT
   );
 }
 
-function identifier(name: string): ast.Identifier {
-  return { name, quoted: true };
-}
-
 /** Returns a column definition for an output column of the query. */
 function columnDefinition(item: OutputColumn, { body }: ast.QueryExpression): ddl.ColumnDefinition {
   const type = storedType(item);
@@ -124,7 +119,7 @@ function columnDefinition(item: OutputColumn, { body }: ast.QueryExpression): dd
     body.kind === 'select' &&
     body.items.some((one) => one.kind === 'expression' && one.name === item.name && one.expression.kind === 'integer');
   return {
-    name: identifier(item.name),
+    name: { name: item.name, quoted: true },
     type: dataType(type, isLiteral ? MAX_INT_LITERAL_DIGITS : MAX_INT_DIGITS),
     options: type.nullable || type.class === 'null' ? [] : [{ kind: 'not-null' }],
   };

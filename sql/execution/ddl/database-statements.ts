@@ -14,7 +14,7 @@ import { checkReplicaCount, columnarReplicasOf, withColumnarReplicas } from '../
 import { databaseAt } from '../../statement/default-database.ts';
 import { checkPartitionedReplica } from './alter-partitioning.ts';
 import { logColumnarReplicas, logDatabaseChange } from './compatibility/logged-table.ts';
-import { changeSchema, charsetCollation, type DdlContext, databaseFor } from './ddl-context.ts';
+import { changeSchema, charsetCollation, type DdlContext, databaseFor, failUnless } from './ddl-context.ts';
 import { chosenPolicy } from './placement-options.ts';
 import { recycleDatabase } from './recovery/recycle.ts';
 
@@ -26,9 +26,7 @@ export async function createDatabase(context: DdlContext, node: ddl.CreateDataba
   const chosen = node.options.placementPolicy && chosenPolicy(context, node.options.placementPolicy);
   await changeSchema(context, (schema) => {
     if (schema.snapshot.hasDatabase(name)) {
-      if (!node.ifNotExists) throw sqlErrors.dbCreateExists(name);
-      const { errno, message } = sqlErrors.dbCreateExists(name);
-      context.statement.warn({ level: 'Note', errno, message });
+      failUnless(node.ifNotExists, context, sqlErrors.dbCreateExists(name));
       return;
     }
     schema.putDatabase({
@@ -98,9 +96,7 @@ export async function dropDatabase(context: DdlContext, node: ddl.DropDatabase):
   const name = node.name.name;
   return changeSchema(context, async (schema): Promise<number> => {
     if (!schema.snapshot.hasDatabase(name)) {
-      const error = sqlErrors.dbDropExists(name);
-      if (!node.ifExists) throw error;
-      context.statement.warn({ level: 'Note', errno: error.errno, message: error.message });
+      failUnless(node.ifExists, context, sqlErrors.dbDropExists(name));
       return 0;
     }
     const { info, tables } = databaseFor(schema, context, name);

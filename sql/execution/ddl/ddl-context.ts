@@ -7,6 +7,7 @@ import {
   type Datum,
   type Expression,
   findCollation,
+  type SqlError,
   sqlErrors,
   storedCollation,
   type TableInfo,
@@ -102,4 +103,24 @@ export function evaluateConstant(context: DdlContext, expression: Expression): D
 
 export function nowSeconds(context: DdlContext): number {
   return Math.floor(context.statement.evaluation.statementMicros / 1_000_000);
+}
+
+/** Reports an error as a warning or a note, and lets the statement continue. */
+export function warnOf(
+  statement: StatementContext,
+  { errno, message }: SqlError,
+  level: 'Warning' | 'Note' = 'Warning',
+): void {
+  statement.warn({ level, errno, message });
+}
+
+/** Throws `error`. With IF EXISTS or IF NOT EXISTS, it is only a note. */
+export function failUnless(isTolerated: boolean, { statement }: DdlContext, error: SqlError): void {
+  if (!isTolerated) throw error;
+  warnOf(statement, error, 'Note');
+}
+
+/** Finds a column, an index, a constraint or a partition. Their names are case-insensitive. */
+export function findNamed<T extends { readonly name: string }>(items: readonly T[], name: string): T | undefined {
+  return items.find((item) => item.name.toLowerCase() === name.toLowerCase());
 }

@@ -94,7 +94,7 @@ export async function withDdlLocks<T>(
   const { clock } = catalog;
   const timeoutMs = Number(context.variable('lock_wait_timeout').value ?? 31_536_000) * 1000;
   const deadlineMs = clock.monotonicMs() + timeoutMs;
-  const patience: LockWaitOptions = {
+  const wait: LockWaitOptions = {
     timeoutMs,
     checkInterrupted: () => context.evaluation.checkInterrupted(),
     waitsFor: (stage) => {
@@ -102,9 +102,7 @@ export async function withDdlLocks<T>(
     },
     own: context.ownLocks?.backupName,
   };
-  return catalog.serverLocks.define(patience, () =>
-    withTableLocks({ statement, catalog, context, deadlineMs }, change),
-  );
+  return catalog.serverLocks.define(wait, () => withTableLocks({ statement, catalog, context, deadlineMs }, change));
 }
 
 interface DefinitionLocks {

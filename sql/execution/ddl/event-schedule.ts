@@ -12,7 +12,7 @@ import {
 import type * as ast from '../../../parser/index.ts';
 import { bindRowExpression } from '../../planning/binder/table-expression.ts';
 import type { EventInfo } from '../../statement/program-info.ts';
-import { type DdlContext, evaluateConstant } from './ddl-context.ts';
+import { type DdlContext, evaluateConstant, warnOf } from './ddl-context.ts';
 
 const MICROS = 1_000_000;
 /** The exclusive upper bound for event times: 3001-01-19. */
@@ -88,9 +88,10 @@ export function eventInfo(context: DdlContext, node: ast.EventDefinition, before
 function pastEvent({ statement }: DdlContext, event: EventInfo, exists: boolean): EventInfo | undefined {
   if (!event.isPreserved && exists) throw sqlErrors.eventCannotAlterInThePast();
   if (event.isPreserved && event.status !== 'ENABLED') return event;
-  const { errno, message } = event.isPreserved
-    ? sqlErrors.eventExecTimeInThePast()
-    : sqlErrors.eventCannotCreateInThePast();
-  statement.warn({ level: 'Note', errno, message });
+  warnOf(
+    statement,
+    event.isPreserved ? sqlErrors.eventExecTimeInThePast() : sqlErrors.eventCannotCreateInThePast(),
+    'Note',
+  );
   return event.isPreserved ? { ...event, status: 'DISABLED' } : undefined;
 }

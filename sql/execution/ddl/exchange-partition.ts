@@ -22,10 +22,9 @@ import { autoIncrementKey, rowIdKey, tableKey } from '../../schema/catalog/meta-
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import { beginCopy, endCopy } from '../../schema/catalog/unfinished-changes.ts';
 import { partitionFunction } from '../../schema/partition/partition-function.ts';
-import { tableCodec } from '../../schema/table/table-codec.ts';
-import { eachPage, scanRecords } from '../../schema/table/table-scan.ts';
 import { copyTable } from './backfill.ts';
 import { changeSchema, type DdlContext, databaseFor, type QualifiedName } from './ddl-context.ts';
+import { scanRows } from './scan-rows.ts';
 import { showCreateTable } from './show-create.ts';
 import { forgetAllocators } from './table-statements.ts';
 
@@ -96,10 +95,7 @@ function leafNamed({ name: table }: TableInfo, partitioning: PartitioningInfo, n
 }
 
 function withLeafId(partitioning: PartitioningInfo, at: number, id: TableId): PartitioningInfo {
-  const { partition: where, subpartition } = partitionLeaves(partitioning)[at] as {
-    readonly partition: number;
-    readonly subpartition: number;
-  };
+  const { partition: where, subpartition } = partitionLeaves(partitioning)[at]!;
   return {
     ...partitioning,
     partitions: partitioning.partitions.map((partition, i) => {
@@ -148,15 +144,10 @@ function hasSameIds(table: TableInfo, other: TableInfo): boolean {
 }
 
 async function checkRows(context: DdlContext, table: TableInfo, at: number, other: TableInfo): Promise<void> {
-  const { storage } = context.catalog;
   const { timeZone } = context.statement.evaluation;
   const place = partitionFunction(table);
-  const codec = tableCodec(other);
-  const decoder = codec.rowDecoder();
-  const scanner = scanRecords(storage.snapshot(await storage.currentTs()), other, {});
-  await eachPage(scanner, context.statement.evaluation, (page) => {
-    for (const { key, value } of page) {
-      const row = decoder.decode(codec.handleOf(key), value, timeZone);
+  await scanRows(context, other, other.columns, (rows) => {
+    for (const row of rows) {
       const leaf = place.leafOf(row, timeZone);
       if (leaf < 0) throw place.refusal(row, timeZone);
       if (leaf !== at) throw sqlErrors.rowDoesNotMatchPartition();

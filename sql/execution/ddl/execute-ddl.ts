@@ -40,35 +40,21 @@ export async function executeDdl(
   context: DdlContext,
   copier: RowCopier,
 ): Promise<StatementOutcome> {
-  const byLanguage = await context.catalog.features.isActive('language-collations');
-  const knowsArrays = await context.catalog.features.isActive('multi-valued-indexes');
-  const indexesStopwords = await wantsStopwords(context);
-  const hasSpatialEntries = await context.catalog.features.isActive('spatial-entries');
-  const knowsShardedIds = await context.catalog.features.isActive('sharded-ids');
-  const knowsTtl = await context.catalog.features.isActive('row-expiry');
+  const { features } = context.catalog;
+  const supported = {
+    byLanguage: await features.isActive('language-collations'),
+    knowsArrays: await features.isActive('multi-valued-indexes'),
+    indexesStopwords: await wantsStopwords(context),
+    hasSpatialEntries: await features.isActive('spatial-entries'),
+    knowsShardedIds: await features.isActive('sharded-ids'),
+    knowsTtl: await features.isActive('row-expiry'),
+  };
   const before = targetOf(statement, context, 'before');
-  const affectedRows = await run(
-    statement,
-    await withPolicies({
-      ...context,
-      byLanguage,
-      knowsArrays,
-      indexesStopwords,
-      hasSpatialEntries,
-      knowsShardedIds,
-      knowsTtl,
-    }),
-    copier,
-  );
+  const affectedRows = await run(statement, await withPolicies({ ...context, ...supported }), copier);
   const after = targetOf(statement, context, 'after');
   if (after !== undefined) await preSplit(context.catalog, context.statement, after, before);
-  const changed = changedTables(statement);
-  if (changed.length > 0) {
-    await refreshViews(
-      context,
-      changed.map((table) => qualify(context, table)),
-    );
-  }
+  const changed = changedTables(statement).map((table) => qualify(context, table));
+  if (changed.length > 0) await refreshViews(context, changed);
   if (countsRows(statement)) return countingOutcome(context.statement, affectedRows);
   return okOutcome({ affectedRows });
 }

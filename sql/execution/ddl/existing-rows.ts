@@ -14,11 +14,12 @@ import { rowBinder } from '../../planning/binder/table-expression.ts';
 import { describeForeignKey, namedOffsets } from '../../schema/table/foreign-keys.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import { tableRules } from '../../schema/table/table-rules.ts';
-import { eachPage, isEmptyRange, scanRecords } from '../../schema/table/table-scan.ts';
+import { isEmptyRange } from '../../schema/table/table-scan.ts';
 import { checksForeignKeys } from '../../schema/table/write-session.ts';
 import { unverifiedChecks } from './column-dependents.ts';
 import type { DdlContext } from './ddl-context.ts';
 import { findIndex } from './reference-check.ts';
+import { scanRows } from './scan-rows.ts';
 
 /** The size limit of the cache of parent keys that were found. */
 const MAX_KNOWN = 10_000;
@@ -36,21 +37,12 @@ export async function checkExistingRows(
 ): Promise<number> {
   const tests = [...newChecks(context, before, table), ...newReferences(context, database, before, table)];
   if (tests.length === 0) return 0;
-  const { storage } = context.catalog;
-  const reader = storage.snapshot(await storage.currentTs());
-  const codec = tableCodec(table);
-  const decoder = codec.rowDecoder();
-  const scanner = scanRecords(reader, table, {});
-  const { timeZone } = context.statement.evaluation;
-  let rows = 0;
-  await eachPage(scanner, context.statement.evaluation, async (page) => {
-    rows += page.length;
-    for (const { key, value } of page) {
-      const row = decoder.decode(codec.handleOf(key), value, timeZone);
-      for (const test of tests) await test(row, reader);
-    }
+  let count = 0;
+  await scanRows(context, table, table.columns, async (rows, reader) => {
+    count += rows.length;
+    for (const row of rows) for (const test of tests) await test(row, reader);
   });
-  return rows;
+  return count;
 }
 
 type RowTest = (row: readonly Datum[], reader: Reader) => Promise<void> | undefined;

@@ -7,14 +7,6 @@ import type * as ddl from '../../../parser/index.ts';
 import type { ConstraintNames } from './constraint-names.ts';
 import type { IndexRequest } from './index-definition.ts';
 
-const actions: Readonly<Record<ddl.ReferenceAction, ReferentialAction>> = {
-  restrict: 'RESTRICT',
-  cascade: 'CASCADE',
-  'set null': 'SET NULL',
-  'no action': 'NO ACTION',
-  'set default': 'SET DEFAULT',
-};
-
 /** A foreign key as declared by a column or a table constraint. */
 export interface ForeignKeyRequest {
   readonly name: string | undefined;
@@ -49,8 +41,8 @@ export function buildForeignKey(
     referencedDatabase: table.schema?.name ?? database,
     referencedTable: table.name.name,
     referencedColumns: referenced.map((column) => column.name),
-    onDelete: actions[reference.onDelete ?? 'no action'],
-    onUpdate: actions[reference.onUpdate ?? 'no action'],
+    onDelete: (reference.onDelete ?? 'no action').toUpperCase() as ReferentialAction,
+    onUpdate: (reference.onUpdate ?? 'no action').toUpperCase() as ReferentialAction,
   };
 }
 
@@ -111,14 +103,7 @@ function replaces(other: IndexRequest, implied: IndexRequest, isLater: boolean):
       own?.kind === 'column' &&
       matchesImplicitPart(own.length !== undefined, own) &&
       part.kind === 'column' &&
-      isSameName(own, part)
+      own.name.name.toLowerCase() === part.name.name.toLowerCase()
     );
   });
-}
-
-function isSameName(
-  left: Extract<ddl.KeyPart, { kind: 'column' }>,
-  right: Extract<ddl.KeyPart, { kind: 'column' }>,
-): boolean {
-  return left.name.name.toLowerCase() === right.name.name.toLowerCase();
 }

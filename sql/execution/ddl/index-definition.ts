@@ -13,7 +13,7 @@ import {
 } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
 import type { Expression } from '../../../parser/index.ts';
-import type { DdlContext } from './ddl-context.ts';
+import { type DdlContext, warnOf } from './ddl-context.ts';
 import { FUNCTIONAL_INDEX } from './functional-index.ts';
 
 const MAX_KEY_BYTES = 3072;
@@ -41,10 +41,7 @@ export function buildIndex(
   table: IndexedTable,
   existing: readonly IndexInfo[],
   id: number,
-  {
-    indexesStopwords = false,
-    hasSpatialEntries = false,
-  }: Pick<DdlContext, 'indexesStopwords' | 'hasSpatialEntries'> = {},
+  { indexesStopwords = false, hasSpatialEntries = false }: DdlContext,
 ): IndexInfo {
   const maxParts = request.type === 'spatial' ? 1 : MAX_KEY_PARTS;
   if (request.parts.length > maxParts) throw sqlErrors.tooManyKeyParts(maxParts);
@@ -226,8 +223,7 @@ export function warnOfDuplicateIndexes(
     if (index.primary || index.columns.some((part) => columns[part.columnOffset]?.isIndexExpression === true)) continue;
     const form = JSON.stringify([index.kind, index.unique, index.columns]);
     if (seen.has(form) && !old.some(({ id }) => id === index.id)) {
-      const { errno, message } = sqlErrors.dupIndex(index.name, database, name);
-      statement.warn({ level: 'Warning', errno, message });
+      warnOf(statement, sqlErrors.dupIndex(index.name, database, name));
     }
     seen.add(form);
   }

@@ -35,11 +35,8 @@ export function jobTypeOf(statement: SchemaChange): string {
     default:
       return STATEMENTS[statement.kind];
   }
-  const types = new Set(statement.actions.map(actionType));
-  const [only] = types;
-  return types.size === 1 && statement.actions.length === 1 && only !== undefined
-    ? only
-    : 'alter table multi-schema change';
+  const [first, second] = statement.actions;
+  return first !== undefined && second === undefined ? actionType(first) : 'alter table multi-schema change';
 }
 
 const ACTIONS: Readonly<Partial<Record<AlterTableAction['kind'], string>>> = {

@@ -26,26 +26,19 @@ import { checkPartitioning, MAX_PARTITIONS, PartitionBuilder } from './partition
 type Action = ddl.AlterTableAction;
 type ActionOf<K extends Action['kind']> = Extract<Action, { readonly kind: K }>;
 
-export type PartitionAction = ActionOf<
-  | 'add-partition'
-  | 'drop-partition'
-  | 'truncate-partition'
-  | 'coalesce-partition'
-  | 'reorganize-partition'
-  | 'maintain-partition'
->;
-
-const KINDS: ReadonlySet<Action['kind']> = new Set([
+const KINDS = [
   'add-partition',
   'drop-partition',
   'truncate-partition',
   'coalesce-partition',
   'reorganize-partition',
   'maintain-partition',
-]);
+] as const;
+
+export type PartitionAction = ActionOf<(typeof KINDS)[number]>;
 
 export function isPartitionAction(action: Action): action is PartitionAction {
-  return KINDS.has(action.kind);
+  return KINDS.some((kind) => kind === action.kind);
 }
 
 interface Managed {
@@ -85,11 +78,7 @@ export async function managePartitions(
     return;
   }
   const made = await changeSchema(context, (schema) => {
-    const nextId = (): number => {
-      const id = beginCopy(schema, table.id);
-      copyIds.push(id);
-      return id;
-    };
+    const nextId = (): number => beginCopy(schema, table.id, copyIds);
     return manage(context, table, partitioning, action, nextId) as Managed;
   });
   let mayBeSwapped = false;
@@ -123,13 +112,17 @@ function manage(
 ): Managed | undefined {
   const { partitions } = before;
   const isListed = before.method === 'range' || before.method === 'list';
-  const checked = (next: readonly PartitionInfo[], moved: readonly PartitionInfo[]): Managed => {
-    const partitioning = { ...before, partitions: next };
+  const checked = (
+    next: readonly PartitionInfo[],
+    moved: readonly PartitionInfo[],
+    listing = before.listing,
+  ): Managed => {
+    const partitioning = { ...before, partitions: next, listing };
     checkPartitioning(table, partitioning);
     return { partitioning, moved };
   };
+  const builder = new PartitionBuilder(context, table, nextId);
   const define = (definitions: readonly ddl.PartitionDefinition[]): readonly PartitionInfo[] => {
-    const builder = new PartitionBuilder(context, table, nextId);
     const perPartition = partitions[0]?.subpartitions.length ?? 0;
     if (definitions.some(({ subpartitions: { length } }) => length > 0 && length !== perPartition)) {
       throw perPartition === 0 ? sqlErrors.subpartition() : sqlErrors.addPartitionSubpart();
@@ -149,23 +142,17 @@ function manage(
       const named =
         definitions.length > 0
           ? define(definitions)
-          : Array.from({ length: added }, (_, i) => {
-              const builder = new PartitionBuilder(context, table, nextId);
-              return builder.counted(`p${partitions.length + i}`);
-            });
+          : Array.from({ length: added }, (_, i) => builder.counted(`p${partitions.length + i}`));
       const whole = emptyPartitions(before, nextId).partitions;
       const listing = definitions.length > 0 ? 'names' : before.listing === 'names' ? 'names' : 'number';
-      const made = checked([...whole, ...named], partitions);
-      return { ...made, partitioning: { ...made.partitioning, listing } };
+      return checked([...whole, ...named], partitions, listing);
     }
     case 'coalesce-partition': {
       if (isListed) throw sqlErrors.coalesceOnlyOnHashPartition();
       if (action.count === 0) throw sqlErrors.coalescePartitionNoPartition();
       if (action.count >= partitions.length) throw sqlErrors.dropLastPartition();
       const whole = emptyPartitions({ ...before, partitions: partitions.slice(0, -action.count) }, nextId).partitions;
-      const made = checked(whole, partitions);
-      const listing = before.listing === 'names' ? 'names' : 'number';
-      return { ...made, partitioning: { ...made.partitioning, listing } };
+      return checked(whole, partitions, before.listing === 'names' ? 'names' : 'number');
     }
     case 'drop-partition': {
       if (!isListed) throw sqlErrors.onlyOnRangeListPartition('DROP');

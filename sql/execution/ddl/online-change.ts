@@ -9,8 +9,9 @@ import type { JobRecorder } from '../../schema/catalog/job-recorder.ts';
 import { RowNumbering } from './auto-increment.ts';
 import type { DdlContext } from './ddl-context.ts';
 import { copyChange, copyWork } from './online-copy.ts';
-import { addedIndexes, addIndexChange, changesIndexesOnly, type IndexChange, isSmall } from './online-index.ts';
+import { addedIndexes, addIndexChange, changesIndexesOnly, type IndexChange, SMALL_ROWS } from './online-index.ts';
 import { type OnlineChange, workOf } from './online-job.ts';
+import { hasFewerRows } from './scan-rows.ts';
 import { needsCopy } from './stored-form.ts';
 
 export interface Online {
@@ -33,7 +34,7 @@ export async function onlineChange(context: DdlContext, change: IndexChange): Pr
   if (kind === undefined) return undefined;
   const isWorthIt =
     underWay !== undefined ||
-    (!(await isSmall(context, before)) &&
+    (!(await hasFewerRows(context, before, SMALL_ROWS)) &&
       (await catalog.features.isActive(kind === 'index' ? 'online-indexes' : 'online-copies')));
   if (!isWorthIt) return undefined;
   if (kind === 'index') return { job, change: addIndexChange({ ...context, job }, change), work: workOf(kind, before) };

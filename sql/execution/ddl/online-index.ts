@@ -13,7 +13,6 @@ import { TransactionError } from '../../../tikv-lite/index.ts';
 import { NO_JOB, type SchemaEdit, TableIsChanging } from '../../schema/catalog/catalog.ts';
 import type { JobWork } from '../../schema/catalog/ddl-job.ts';
 import { encodeTable, isSameTable } from '../../schema/catalog/meta-json.ts';
-import { scanRecords } from '../../schema/table/table-scan.ts';
 import { changeSchema, type DdlContext } from './ddl-context.ts';
 import { loadIndexes } from './index-load.ts';
 import type { OnlineChange, OnlineContext } from './online-job.ts';
@@ -71,23 +70,7 @@ export function addIndexChange(context: OnlineContext, { before, after, replace 
 }
 
 /** Tables with fewer rows are altered quickly, so the online protocol is not worthwhile. */
-const SMALL_ROWS = 1000;
-
-export async function isSmall({ catalog: { storage } }: DdlContext, table: TableInfo): Promise<boolean> {
-  const reader = storage.snapshot(await storage.currentTs());
-  const scanner = scanRecords(reader, table, { limit: SMALL_ROWS });
-  let rows = 0;
-  try {
-    for (;;) {
-      const page = await scanner.next(SMALL_ROWS - rows);
-      rows += page.length;
-      if (page.length === 0) return true;
-      if (rows >= SMALL_ROWS) return false;
-    }
-  } finally {
-    scanner.close();
-  }
-}
+export const SMALL_ROWS = 1000;
 
 /**
  * Returns whether the change only drops indexes and need not wait for writers. An index is no longer read by the time

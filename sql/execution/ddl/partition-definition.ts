@@ -22,11 +22,11 @@ import type * as ddl from '../../../parser/index.ts';
 import type { Expression } from '../../../parser/index.ts';
 import { expressionText } from '../../planning/binder/expression-text.ts';
 import { bindRowExpression } from '../../planning/binder/table-expression.ts';
-import { binlogSettingsKey, decodeBinlogSettings, PARTITION_FORMAT } from '../../schema/catalog/binlog-records.ts';
+import { binlogSettingsKey, hasEventFormat, PARTITION_FORMAT } from '../../schema/catalog/binlog-records.ts';
 import { bindPartitionExpression } from '../../schema/partition/partition-expression.ts';
 import { partitionFunction } from '../../schema/partition/partition-function.ts';
 import { MAXVALUE, valueText } from '../../schema/partition/partition-value.ts';
-import { type DdlContext, evaluateConstant } from './ddl-context.ts';
+import { type DdlContext, evaluateConstant, warnOf } from './ddl-context.ts';
 import { partitionOptions } from './partition-options.ts';
 import { checkPartitionColumns, checkPartitionFunction } from './partition-rules.ts';
 import { optionsPlaced } from './placement-options.ts';
@@ -283,11 +283,9 @@ export async function knownPartitioning(
   { catalog, statement }: DdlContext,
   node: ddl.Partitioning,
 ): Promise<ddl.Partitioning | undefined> {
-  const settings = await catalog.storage.getLatest(binlogSettingsKey);
-  const canBeLogged = settings === undefined || (decodeBinlogSettings(settings).eventFormat ?? 1) >= PARTITION_FORMAT;
+  const canBeLogged = hasEventFormat(await catalog.storage.getLatest(binlogSettingsKey), PARTITION_FORMAT);
   if (canBeLogged && (await catalog.features.isActive('partitions'))) return node;
   const what = 'PARTITION BY while a server of an earlier version is in the cluster';
-  const { errno, message } = sqlErrors.notSupportedYet(what);
-  statement.warn({ level: 'Warning', errno, message });
+  warnOf(statement, sqlErrors.notSupportedYet(what));
   return undefined;
 }

@@ -1,17 +1,15 @@
 /** Parses the options of a partition definition. */
 
-import { sqlErrors } from '../../../engine/index.ts';
+import { type PartitionPart, sqlErrors } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
-
-export interface PartitionOptions {
-  readonly comment: string;
-  readonly options: Readonly<Record<string, string>>;
-}
 
 const MAX_COMMENT = 1024;
 const KEPT: ReadonlySet<string> = new Set(['max_rows', 'min_rows', 'nodegroup']);
 
-export function partitionOptions(name: string, options: readonly ddl.TableOption[]): PartitionOptions {
+export function partitionOptions(
+  name: string,
+  options: readonly ddl.TableOption[],
+): Pick<PartitionPart, 'comment' | 'options'> {
   let comment = '';
   const others: Record<string, string> = {};
   for (const option of options) {

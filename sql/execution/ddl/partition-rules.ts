@@ -1,37 +1,18 @@
 /** MySQL's rules for partition functions and partition column lists. */
 
 import { type ColumnInfo, type FieldType, sqlErrors, type TableInfo } from '../../../engine/index.ts';
-import type { Expression, Identifier } from '../../../parser/index.ts';
+import { type Expression, type Identifier, nodesOfKind } from '../../../parser/index.ts';
 import { expressionText } from '../../planning/binder/expression-text.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
-import { bindPartitionExpression } from '../../schema/partition/partition-expression.ts';
+import {
+  bindPartitionExpression,
+  type Moment,
+  TEMPORAL_ARGUMENTS,
+} from '../../schema/partition/partition-expression.ts';
+import { findNamed } from './ddl-context.ts';
 import { engineOf } from './table-options.ts';
 
 const MAX_COLUMNS = 16;
-
-/** The argument types that each function allows. With any other type, the result would depend on the session. */
-type Moment = 'date' | 'time' | 'datetime' | 'timestamp';
-
-const ARGUMENTS: Readonly<Record<string, readonly Moment[]>> = {
-  datediff: ['date', 'datetime'],
-  day: ['date', 'datetime'],
-  dayofmonth: ['date', 'datetime'],
-  dayofweek: ['date', 'datetime'],
-  dayofyear: ['date', 'datetime'],
-  hour: ['time', 'datetime'],
-  microsecond: ['time', 'datetime'],
-  minute: ['time', 'datetime'],
-  month: ['date', 'datetime'],
-  quarter: ['date', 'datetime'],
-  second: ['time', 'datetime'],
-  time_to_sec: ['time', 'datetime'],
-  to_days: ['date', 'datetime'],
-  to_seconds: ['date', 'datetime'],
-  unix_timestamp: ['timestamp'],
-  weekday: ['date', 'datetime'],
-  year: ['date', 'datetime'],
-  yearweek: ['date', 'datetime'],
-};
 
 /** The argument types for each EXTRACT unit. WEEK is missing because it depends on a system variable. */
 const UNITS: Readonly<Record<string, readonly Moment[]>> = {
@@ -59,9 +40,8 @@ const UNITS: Readonly<Record<string, readonly Moment[]>> = {
 /** Throws 1054, 1486, 1491, 1502, 1564 and 1659. */
 export function checkPartitionFunction(node: Expression, columns: readonly ColumnInfo[]): void {
   const { type } = bindPartitionExpression(expressionText(node, columns), columns);
-  const named = new Set<ColumnInfo>();
-  checkArguments(node, columns, named);
-  if (named.size === 0) throw sqlErrors.wrongExprInPartitionFunc();
+  checkArguments(node, columns);
+  if (nodesOfKind(node, 'column').length === 0) throw sqlErrors.wrongExprInPartitionFunc();
   if (node.kind === 'column' && type.class !== 'int') {
     throw isLarge(type)
       ? sqlErrors.blobFieldInPartFunc()
@@ -70,42 +50,16 @@ export function checkPartitionFunction(node: Expression, columns: readonly Colum
   if (type.class !== 'int') throw sqlErrors.partitionFuncNotAllowed('PARTITION');
 }
 
-function checkArguments(node: Expression, columns: readonly ColumnInfo[], named: Set<ColumnInfo>): void {
-  const visit = (inner: Expression): void => checkArguments(inner, columns, named);
+function checkArguments(node: Expression, columns: readonly ColumnInfo[]): void {
   const checkMoments = (allowed: readonly string[] | undefined, args: readonly Expression[]): void => {
     if (allowed === undefined) return;
     const isAllowed = (arg: Expression): boolean =>
-      arg.kind === 'column' && allowed.includes(columnNamed(columns, arg.name.name)?.type.name ?? '');
+      arg.kind === 'column' && allowed.includes(findNamed(columns, arg.name.name)?.type.name ?? '');
     if (!args.every(isAllowed)) throw sqlErrors.wrongExprInPartitionFunc();
   };
-  switch (node.kind) {
-    case 'column': {
-      const column = columnNamed(columns, node.name.name);
-      if (column !== undefined) named.add(column);
-      return;
-    }
-    case 'unary':
-      visit(node.operand);
-      return;
-    case 'binary':
-      visit(node.left);
-      visit(node.right);
-      return;
-    case 'call':
-      checkMoments(ARGUMENTS[node.name], node.name === 'yearweek' ? node.args.slice(0, 1) : node.args);
-      node.args.forEach(visit);
-      return;
-    case 'extract':
-      checkMoments(UNITS[node.unit] ?? [], [node.operand]);
-      visit(node.operand);
-      return;
-    default:
-      return;
-  }
-}
-
-function columnNamed(columns: readonly ColumnInfo[], name: string): ColumnInfo | undefined {
-  return columns.find((column) => column.name.toLowerCase() === name.toLowerCase());
+  for (const { name, args } of nodesOfKind(node, 'call'))
+    checkMoments(TEMPORAL_ARGUMENTS[name], name === 'yearweek' ? args.slice(0, 1) : args);
+  for (const { unit, operand } of nodesOfKind(node, 'extract')) checkMoments(UNITS[unit] ?? [], [operand]);
 }
 
 function isLarge(type: FieldType): boolean {
@@ -126,7 +80,7 @@ export function checkPartitionColumns(
   }
   const seen = new Set<ColumnInfo>();
   return names.map(({ name }) => {
-    const column = columnNamed(table.columns, name);
+    const column = findNamed(table.columns, name);
     if (column === undefined) throw sqlErrors.fieldNotFoundPart();
     if (seen.has(column)) throw sqlErrors.sameNamePartitionField(column.name);
     seen.add(column);

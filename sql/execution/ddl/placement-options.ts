@@ -4,7 +4,7 @@ import { type DatabaseInfo, type PartitioningInfo, sqlErrors, type TableInfo } f
 import type * as ddl from '../../../parser/index.ts';
 import { newestPolicies, policyNamed } from '../../schema/catalog/policy-store.ts';
 import { withPolicy } from '../../schema/placement/placed-table.ts';
-import type { DdlContext } from './ddl-context.ts';
+import { type DdlContext, warnOf } from './ddl-context.ts';
 
 /** The policy that a statement sets. Undefined removes the current policy. */
 export interface ChosenPolicy {
@@ -27,8 +27,7 @@ export function chosenPolicy(context: DdlContext, reference: ddl.PolicyReference
   }
   if (name === undefined) return { policy: undefined };
   if (isInComment && !policies.has(name.toLowerCase())) {
-    const { errno, message } = sqlErrors.placementPolicyNotExists(name);
-    statement.warn({ level: 'Warning', errno, message });
+    warnOf(statement, sqlErrors.placementPolicyNotExists(name));
     return undefined;
   }
   const policy = policyNamed(policies, name);

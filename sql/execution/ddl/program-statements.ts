@@ -14,7 +14,7 @@ import {
 } from '../../statement/program-info.ts';
 import { compileDefinition } from '../program/compiled-program.ts';
 import { checkBodyForReplicas, logEvent } from './compatibility/logged-program.ts';
-import { changeSchema, type DdlContext, databaseFor, qualify } from './ddl-context.ts';
+import { changeSchema, type DdlContext, databaseFor, failUnless, qualify, warnOf } from './ddl-context.ts';
 import { eventInfo } from './event-schedule.ts';
 import { returnsText } from './program-text.ts';
 
@@ -108,7 +108,7 @@ export async function createProgram(context: DdlContext, node: ast.CreateProgram
       const error = existing(kind, name);
       if (!node.ifNotExists) throw error;
       if (twin.trigger?.table !== trigger?.table) throw sqlErrors.trgOnAnotherTable(database, name);
-      statement.warn({ level: 'Note', errno: error.errno, message: error.message });
+      warnOf(statement, error, 'Note');
       return;
     }
     const program: ProgramInfo = { ...made, id: schema.allocateId() };
@@ -293,9 +293,7 @@ export async function dropProgram(context: DdlContext, node: ast.DropProgram): P
     if (program === undefined) {
       // A built-in program cannot be dropped, so this throws an access error.
       if (schema.snapshot.program(kind, database, name) !== undefined) databaseFor(schema, context, database);
-      const error = missing(kind, database, name);
-      if (!node.ifExists) throw error;
-      context.statement.warn({ level: 'Note', errno: error.errno, message: error.message });
+      failUnless(node.ifExists, context, missing(kind, database, name));
       return;
     }
     if (kind === 'trigger') checkTriggerRight(context, schema, program);

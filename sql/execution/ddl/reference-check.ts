@@ -3,7 +3,6 @@
 import {
   type ColumnInfo,
   type ForeignKeyInfo,
-  INTEGER_BYTES,
   type IndexInfo,
   isOrderedIndex,
   sqlErrors,
@@ -12,11 +11,12 @@ import {
 import type { SchemaEdit } from '../../schema/catalog/catalog.ts';
 import { ttlOf } from '../../schema/catalog/table-ttl.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
+import { plainBytes } from '../../schema/partition/mysql-format.ts';
 import { namedOffsets } from '../../schema/table/foreign-keys.ts';
 import { checksForeignKeys } from '../../schema/table/write-session.ts';
 import { columnsOfText } from './column-dependents.ts';
 import { byName } from './constraint-names.ts';
-import type { DdlContext } from './ddl-context.ts';
+import { type DdlContext, findNamed } from './ddl-context.ts';
 import { withReferencedColumns } from './foreign-key.ts';
 
 /**
@@ -71,17 +71,13 @@ export function checkConstraintNames(
   });
 }
 
-function columnNamed(table: TableInfo, name: string): ColumnInfo | undefined {
-  return table.columns.find((column) => column.name.toLowerCase() === name.toLowerCase());
-}
-
 const CHANGING: ReadonlySet<ForeignKeyInfo['onDelete']> = new Set(['CASCADE', 'SET NULL', 'SET DEFAULT']);
 
 /** Verifies that the child columns can accept what the referential actions write. */
 function checkOwnColumns(table: TableInfo, key: ForeignKeyInfo): void {
   const { name: constraint, onDelete, onUpdate } = key;
   for (const name of key.columns) {
-    const column = columnNamed(table, name);
+    const column = findNamed(table.columns, name);
     if (column === undefined) throw sqlErrors.keyColumnDoesNotExist(name);
     if (column.generated !== undefined) {
       if (!column.generated.stored) throw sqlErrors.fkCannotUseVirtualColumn(constraint, column.name);
@@ -113,8 +109,8 @@ function checkPair(child: TableInfo, key: ForeignKeyInfo, parent: TableInfo): vo
   if (parent.partitioning !== undefined || child.partitioning !== undefined) throw sqlErrors.foreignKeyOnPartitioned();
   if (ttlOf(parent) !== undefined) throw sqlErrors.ttlOnReferencedTable();
   const offsets = key.referencedColumns.map((name, i) => {
-    const column = columnNamed(parent, name);
-    const own = columnNamed(child, key.columns[i] ?? '');
+    const column = findNamed(parent.columns, name);
+    const own = findNamed(child.columns, key.columns[i] ?? '');
     if (column === undefined) throw sqlErrors.fkNoColumnParent(name, key.name, parent.name);
     if (column.generated?.stored === false) throw sqlErrors.fkCannotUseVirtualColumn(key.name, column.name);
     if (own === undefined || !isComparable(own, column)) {
@@ -153,17 +149,13 @@ function storedForm(type: ColumnInfo['type']): string {
     case 'mediumint':
     case 'int':
     case 'bigint':
-      return `${type.unsigned ? 'unsigned' : 'signed'} ${INTEGER_BYTES[type.name]}`;
-    case 'year':
-      return 'unsigned 1';
+      return `${type.unsigned ? 'unsigned' : 'signed'} ${plainBytes(type)}`;
     case 'date':
       return 'signed 3';
+    case 'year':
     case 'enum':
-      return `unsigned ${type.elements.length < 256 ? 1 : 2}`;
-    case 'set': {
-      const bytes = Math.ceil(type.elements.length / 8);
-      return `unsigned ${bytes > 4 ? 8 : bytes}`;
-    }
+    case 'set':
+      return `unsigned ${plainBytes(type)}`;
     case 'float':
     case 'double':
     case 'json':
@@ -212,7 +204,7 @@ export function updateReferencing(schema: SchemaEdit, database: string, before: 
 /** Returns the foreign key with the new names of its referenced columns, or the same object if none was renamed. */
 function withNewNames(key: ForeignKeyInfo, before: TableInfo, after: TableInfo, child: string): ForeignKeyInfo {
   const referencedColumns = key.referencedColumns.map((name) => {
-    const old = columnNamed(before, name);
+    const old = findNamed(before.columns, name);
     if (old === undefined) return name;
     const column = after.columns.find(({ id }) => id === old.id);
     if (column === undefined) throw sqlErrors.fkColumnCannotDropChild(old.name, key.name, child);

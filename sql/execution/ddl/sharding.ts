@@ -11,7 +11,7 @@ import { autoIncrementKey } from '../../schema/catalog/meta-keys.ts';
 import { columnLayout, largestCounter, type ShardLayout } from '../../schema/catalog/sharded-ids.ts';
 import { reportIgnored, warnOfIgnored } from '../../statement/compatibility.ts';
 import { columnsOfText } from './column-dependents.ts';
-import type { DdlContext } from './ddl-context.ts';
+import { type DdlContext, warnOf } from './ddl-context.ts';
 
 const MAX_SHARD_BITS = 15;
 const MIN_RANGE_BITS = 32;
@@ -27,8 +27,11 @@ export function withSharding(context: DdlContext, table: TableInfo, options: rea
     requestedBase(context, layout, options);
     return withShardOptions(context, checked, options);
   }
-  const note = sqlErrors.unknownError(`Available implicit allocation times: ${largestCounter(layout)}`);
-  context.statement.warn({ level: 'Note', errno: note.errno, message: note.message });
+  warnOf(
+    context.statement,
+    sqlErrors.unknownError(`Available implicit allocation times: ${largestCounter(layout)}`),
+    'Note',
+  );
   const autoIncrementStart = Number(requestedBase(context, layout, options) ?? 0n);
   return withShardOptions(context, { ...checked, autoIncrementStart }, options);
 }

@@ -172,10 +172,10 @@ export class TableCopier {
 
   /** `number` is the row number on the first copy, when warnings are raised, and undefined on later ones. */
   async #put(transaction: Transaction, handle: Handle, value: Uint8Array, number: number | undefined): Promise<void> {
-    const { map, zone, from, to, handlesId } = this.#options;
+    const { map, zone, handlesId } = this.#options;
     const values = map(this.#source.rowDecoder().decode(handle, value, zone), number);
-    const keepsRowId = isHidden(from) && isHidden(to);
-    if (!keepsRowId && isHidden(to)) this.#lastRowId++;
+    const keepsRowId = this.#source.hasRowId && this.#target.codec.hasRowId;
+    if (!keepsRowId && this.#target.codec.hasRowId) this.#lastRowId++;
     const copied = keepsRowId ? handle : this.#target.codec.handle(values, this.#lastRowId, zone);
     await this.#target.copy(transaction, { handle: copied, values }, zone);
     if (handlesId !== undefined) transaction.put(recordKey(handlesId, handle), Buffer.from(copied, 'latin1'));
@@ -282,8 +282,4 @@ function firstOf(page: readonly KvPair[]): readonly KvPair[] {
     return i > 0 && bytes > PAGE_BYTES;
   });
   return count < 0 ? page : page.slice(0, count);
-}
-
-function isHidden(table: TableInfo): boolean {
-  return !table.pkIsHandle && !table.isCommonHandle;
 }

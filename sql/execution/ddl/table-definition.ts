@@ -125,11 +125,15 @@ export function checkColumns(columns: readonly ColumnInfo[]): void {
   if (columns.length === 0) throw sqlErrors.tableMustHaveColumns();
   if (columns.every((column) => column.invisible)) throw sqlErrors.tableWithoutVisibleColumn();
   if (columns.length > MAX_COLUMNS) throw sqlErrors.tooManyFields();
+  checkColumnNames(columns.map(({ name }) => name));
+}
+
+export function checkColumnNames(names: readonly string[]): void {
   const seen = new Set<string>();
-  for (const column of columns) {
-    checkName(column.name);
-    if (seen.has(column.name.toLowerCase())) throw sqlErrors.dupFieldName(column.name);
-    seen.add(column.name.toLowerCase());
+  for (const name of names) {
+    checkName(name);
+    if (seen.has(name.toLowerCase())) throw sqlErrors.dupFieldName(name);
+    seen.add(name.toLowerCase());
   }
 }
 
@@ -142,13 +146,7 @@ function buildIndexes(
   built: readonly BuiltColumn[],
   columns: ColumnInfo[],
 ): IndexInfo[] {
-  const requests: IndexRequest[] = [];
-  for (const { column, primaryKey, unique, references } of built) {
-    const parts = [ownPart(column)];
-    if (primaryKey) requests.push({ type: 'primary', name: undefined, parts, options: undefined });
-    if (unique) requests.push({ type: 'unique', name: undefined, parts, options: undefined });
-    requests.push(...references.map(impliedIndex));
-  }
+  const requests = built.flatMap(columnIndexes);
   for (const constraint of definition.constraints) {
     if (constraint.kind === 'index') requests.push({ ...constraint, name: constraint.name?.name });
     else if (constraint.kind === 'foreign-key') requests.push(impliedIndex(foreignKeyRequest(constraint)));
@@ -169,8 +167,14 @@ function buildIndexes(
   return indexes;
 }
 
-export function ownPart(column: ColumnInfo): ddl.KeyPart {
-  return { kind: 'column', name: { name: column.name, quoted: false }, length: undefined, descending: false };
+/** Returns the indexes that a column's options declare or imply. */
+export function columnIndexes({ column, primaryKey, unique, references }: BuiltColumn): IndexRequest[] {
+  const name = { name: column.name, quoted: false };
+  const parts = [{ kind: 'column', name, length: undefined, descending: false } as const];
+  const requests: IndexRequest[] = [];
+  if (primaryKey) requests.push({ type: 'primary', name: undefined, parts, options: undefined });
+  if (unique) requests.push({ type: 'unique', name: undefined, parts, options: undefined });
+  return [...requests, ...references.map(impliedIndex)];
 }
 
 /**

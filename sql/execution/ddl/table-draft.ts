@@ -134,7 +134,7 @@ export class TableDraft {
         return heir === undefined ? [] : [withFittingPrefix({ ...part, columnId: heir.id }, heir)];
       });
       if (parts.every((part, i) => part === index.parts[i]) && parts.length === index.parts.length) return [index];
-      return parts.length === 0 ? [] : [{ info: { ...index.info, id: this.takeIndexId() }, parts }];
+      return parts.length === 0 ? [] : [{ info: { ...index.info, id: this.nextIndexId++ as IndexId }, parts }];
     });
   }
 
@@ -192,10 +192,6 @@ export class TableDraft {
       nextColumnId: this.nextColumnId,
       nextIndexId: this.nextIndexId,
     };
-  }
-
-  takeIndexId(): IndexId {
-    return this.nextIndexId++ as IndexId;
   }
 }
 

@@ -5,7 +5,7 @@ import type * as ddl from '../../../parser/index.ts';
 import { checkedCollation, collationForCharset } from '../../planning/binder/column-type.ts';
 import { UNION_OPTION } from '../../schema/catalog/merged-tables.ts';
 import { DEFAULT_RANGE_BITS } from './column-definition.ts';
-import { charsetCollation, type DdlContext } from './ddl-context.ts';
+import { charsetCollation, type DdlContext, warnOf } from './ddl-context.ts';
 import { isTtlOption } from './ttl-options.ts';
 
 export interface TableOptions {
@@ -104,9 +104,8 @@ function knownEngine({ statement }: DdlContext, name: string, table: string): st
   if (known !== undefined) return known;
   const unknown = sqlErrors.unknownStorageEngine(name);
   if (String(statement.variable('sql_mode').value).includes('NO_ENGINE_SUBSTITUTION')) throw unknown;
-  for (const { errno, message } of [unknown, sqlErrors.usingOtherEngine(DEFAULT_ENGINE, table)]) {
-    statement.warn({ level: 'Warning', errno, message });
-  }
+  warnOf(statement, unknown);
+  warnOf(statement, sqlErrors.usingOtherEngine(DEFAULT_ENGINE, table));
   return DEFAULT_ENGINE;
 }
 

@@ -23,7 +23,16 @@ import type { WrittenRow } from '../dml/written-rows.ts';
 import { logCreatedTable } from './compatibility/logged-table.ts';
 import { checkedForReplicas } from './compatibility/table-checks.ts';
 import { ConstraintNames, renamedConstraints } from './constraint-names.ts';
-import { changeSchema, type DdlContext, databaseFor, nowSeconds, type QualifiedName, qualify } from './ddl-context.ts';
+import {
+  changeSchema,
+  type DdlContext,
+  databaseFor,
+  failUnless,
+  nowSeconds,
+  type QualifiedName,
+  qualify,
+  warnOf,
+} from './ddl-context.ts';
 import { warnOfDuplicateIndexes } from './index-definition.ts';
 import { buildPartitioning, knownPartitioning } from './partition-definition.ts';
 import { checkMayHavePartitions } from './partition-rules.ts';
@@ -71,7 +80,11 @@ function newTable(
   const sharded = withSharding(context, complete(buildTable(context, node, place)), node.options);
   const defined = withTtlOptions(context, sharded, node.options);
   const options = newOptionsPlaced(context, defined.options, node.options, info, isTemporaryTable(defined));
-  const built = withPartitions(context, schema, node.partitioning, { ...defined, options });
+  let built: TableInfo = { ...defined, options };
+  if (node.partitioning !== undefined) {
+    checkMayHavePartitions(built);
+    built = { ...built, partitioning: buildPartitioning(context, node.partitioning, built, () => schema.allocateId()) };
+  }
   const table = checkedForReplicas(context, database, checkReferences(context, schema, database, built));
   if (isTemporaryTable(table) && table.indexes.some(({ kind }) => kind === 'fulltext'))
     throw sqlErrors.fulltextTempTable();
@@ -80,24 +93,11 @@ function newTable(
   return table;
 }
 
-function withPartitions(
-  context: DdlContext,
-  schema: SchemaEdit,
-  node: ddl.Partitioning | undefined,
-  table: TableInfo,
-): TableInfo {
-  if (node === undefined) return table;
-  checkMayHavePartitions(table);
-  return { ...table, partitioning: buildPartitioning(context, node, table, () => schema.allocateId()) };
-}
-
 function isTaken(context: DdlContext, schema: SchemaEdit, node: ddl.CreateTable): boolean {
   const { database, name } = qualify(context, node.table);
   const found = schema.table(database, name);
   if (found === undefined) return false;
-  const error = sqlErrors.tableExists(name);
-  if (!node.ifNotExists) throw error;
-  context.statement.warn({ level: 'Note', errno: error.errno, message: error.message });
+  failUnless(node.ifNotExists, context, sqlErrors.tableExists(name));
   logCreatedTable(context, database, found);
   return true;
 }
@@ -171,12 +171,7 @@ export async function createTableLike(context: DdlContext, node: ddl.CreateTable
   const source = qualify(context, node.like);
   await changeSchema(context, (schema) => {
     const { info, tables } = databaseFor(schema, context, database);
-    if (tables.has(name)) {
-      const error = sqlErrors.tableExists(name);
-      if (!node.ifNotExists) throw error;
-      context.statement.warn({ level: 'Note', errno: error.errno, message: error.message });
-      return;
-    }
+    if (tables.has(name)) return failUnless(node.ifNotExists, context, sqlErrors.tableExists(name));
     checkTableName(name);
     const like = context.environment.catalog.table(source.database, source.name);
     if (like === undefined) throw sqlErrors.noSuchTable(source.database, source.name);
@@ -236,8 +231,7 @@ export async function dropTables(
     }
     if (missing.length > 0 && !node.ifExists) throw sqlErrors.badTable(missing.join(','));
     for (const name of missing) {
-      const { errno, message } = sqlErrors.badTable(name);
-      context.statement.warn({ level: 'Note', errno, message });
+      warnOf(context.statement, sqlErrors.badTable(name), 'Note');
     }
     for (const table of found) dropOne(context, schema, table, found);
     for (const table of new Set(isView ? [] : found)) {
@@ -313,11 +307,7 @@ export async function renameTables(
 }
 
 /** Updates the foreign keys that reference a renamed table. */
-function renameReferences(
-  schema: SchemaEdit,
-  from: { readonly database: string; readonly name: string },
-  to: { readonly database: string; readonly name: string },
-): void {
+function renameReferences(schema: SchemaEdit, from: QualifiedName, to: QualifiedName): void {
   const isMoved = (key: ForeignKeyInfo): boolean =>
     key.referencedTable === from.name && key.referencedDatabase === from.database;
   // One statement can rotate names, so this uses the definitions as edited so far.
@@ -338,11 +328,8 @@ async function moveAllocators(
   databaseId: number,
 ): Promise<void> {
   forgetAllocators(context, table);
-  const pairs = [
-    [rowIdKey(table.databaseId, table.id), rowIdKey(databaseId, table.id)],
-    [autoIncrementKey(table.databaseId, table.id), autoIncrementKey(databaseId, table.id)],
-  ] as const;
-  for (const [from, to] of pairs) {
+  for (const keyOf of [rowIdKey, autoIncrementKey]) {
+    const [from, to] = [keyOf(table.databaseId, table.id), keyOf(databaseId, table.id)];
     const value = await schema.transaction.get(from);
     if (value === undefined) continue;
     schema.transaction.put(to, value);

@@ -1,13 +1,13 @@
 /** Validates and applies the options TTL, TTL_ENABLE and TTL_JOB_INTERVAL, and ALTER TABLE … REMOVE TTL. */
 
 import { parseDuration } from '../../../base/index.ts';
-import { type SqlError, sqlErrors, type TableInfo, textFunction } from '../../../engine/index.ts';
+import { sqlErrors, type TableInfo, textFunction } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
 import { bindRowExpression } from '../../planning/binder/table-expression.ts';
 import { isActive, isFractional, type TableTtl, ttlColumn, ttlOf, withTtl } from '../../schema/catalog/table-ttl.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import { reportIgnored } from '../../statement/compatibility.ts';
-import { type DdlContext, evaluateConstant } from './ddl-context.ts';
+import { type DdlContext, evaluateConstant, warnOf } from './ddl-context.ts';
 
 const DEFAULTS = { isEnabled: true, jobInterval: '24h', jobIntervalMs: 86_400_000 };
 const MIN_JOB_INTERVAL_MS = 1000;
@@ -42,19 +42,15 @@ export function withTtlOptions(context: DdlContext, table: TableInfo, options: r
     const text = String(option.value ?? 'DEFAULT');
     ttl = { ...ttl, ...(option.name === 'ttl_enable' ? enabledOf(text) : jobIntervalOf(text)) };
   }
-  if (ttl !== undefined && isFractional(ttl)) warn(context, sqlErrors.fractionalTtl(ttl.interval));
+  if (ttl !== undefined && isFractional(ttl)) warnOf(context.statement, sqlErrors.fractionalTtl(ttl.interval));
   return checked(withTtl(table, ttl));
 }
 
 /** Returns the table of CREATE TABLE … LIKE. It is often meant as an archive, so an active TTL causes a warning. */
 export function withInheritedTtl(context: DdlContext, table: TableInfo): TableInfo {
   if (isTemporaryTable(table)) return withTtl(table, undefined);
-  if (isActive(ttlOf(table))) warn(context, sqlErrors.inheritedTtl(table.name));
+  if (isActive(ttlOf(table))) warnOf(context.statement, sqlErrors.inheritedTtl(table.name));
   return table;
-}
-
-function warn({ statement }: DdlContext, { errno, message }: SqlError): void {
-  statement.warn({ level: 'Warning', errno, message });
 }
 
 /** Applies the actions of ALTER TABLE, and verifies that the altered table can keep its setting. */

@@ -10,9 +10,9 @@ import { VIEW_DATABASE_OPTION } from '../../planning/binder/bind-view.ts';
 import { prepareQuery } from '../../planning/binder/prepare-query.ts';
 import { isUpdatable } from '../../planning/binder/updatable-view.ts';
 import { checkViewCreator } from '../../schema/privilege/view-creator.ts';
-import { checkName } from './column-definition.ts';
 import { checkBodyForReplicas } from './compatibility/logged-program.ts';
-import { changeSchema, type DdlContext, databaseFor, nowSeconds, qualify } from './ddl-context.ts';
+import { changeSchema, type DdlContext, databaseFor, failUnless, nowSeconds, qualify } from './ddl-context.ts';
+import { checkColumnNames } from './table-definition.ts';
 import { viewColumns } from './view-columns.ts';
 import { nameColumns } from './view-names.ts';
 import { readsTable } from './view-references.ts';
@@ -32,17 +32,14 @@ export async function createView(context: DdlContext, node: ddl.CreateView): Pro
   );
   const names = hasList ? node.columns.map((column) => column.name) : named.names;
   if (names.length !== output.length) throw sqlErrors.viewWrongList();
-  const seen = new Set<string>();
-  for (const column of names) {
-    checkName(column);
-    if (seen.has(column.toLowerCase())) throw sqlErrors.dupFieldName(column);
-    seen.add(column.toLowerCase());
-  }
+  checkColumnNames(names);
+  const sources = viewTables(context.environment, database);
   const { catalog } = context.environment;
   const variable = (each: string): string => String(context.statement.variable(each).value ?? '');
   const altered = node.mode === 'alter' ? catalog.table(database, name)?.view : undefined;
   const view: ViewInfo = {
-    ...viewTexts(context, named.query, database),
+    select: viewText(named.query, sources),
+    shown: viewText(named.query, { ...sources, isShort: true }),
     columns: names,
     hasColumnList: hasList,
     definer: definerOf(context, node, altered),
@@ -62,9 +59,7 @@ export async function createView(context: DdlContext, node: ddl.CreateView): Pro
     const { info, tables } = databaseFor(schema, context, database);
     const existing = tables.get(name);
     if (existing !== undefined && node.mode === 'create') {
-      const exists = sqlErrors.tableExists(name);
-      if (!node.ifNotExists) throw exists;
-      context.statement.warn({ level: 'Note', errno: exists.errno, message: exists.message });
+      failUnless(node.ifNotExists, context, sqlErrors.tableExists(name));
       // MySQL has no CREATE VIEW IF NOT EXISTS.
       context.job?.logAs({ statements: [] });
       return;
@@ -89,15 +84,6 @@ export async function createView(context: DdlContext, node: ddl.CreateView): Pro
     }
     schema.putTable(info, table);
   });
-}
-
-function viewTexts(
-  { environment }: DdlContext,
-  query: ddl.CreateView['query'],
-  database: string,
-): Pick<ViewInfo, 'select' | 'shown'> {
-  const tables = viewTables(environment, database);
-  return { select: viewText(query, tables), shown: viewText(query, { ...tables, isShort: true }) };
 }
 
 /** ALTER VIEW without DEFINER keeps the old definer. Only that account or an administrator may do so (error 1227). */

@@ -76,21 +76,11 @@ class Presence {
   }
 }
 
-type Numbers =
-  | Int8Array
-  | Uint8Array
-  | Int16Array
-  | Uint16Array
-  | Int32Array
-  | Uint32Array
-  | Float32Array
-  | Float64Array;
-
 function numbers(
   arrow: Arrow,
   type: DataType,
-  NumberArray: new (length: number) => Numbers,
-  numberOf: (value: Value) => number | undefined = Number,
+  NumberArray: new (length: number) => Record<number, number | bigint>,
+  numberOf: (value: Value) => number | bigint | undefined = Number,
 ): ArrowColumn {
   return {
     type,
@@ -110,28 +100,7 @@ function numbers(
 }
 
 function longs(arrow: Arrow, type: DataType, longOf: (value: Value) => bigint | undefined): ArrowColumn {
-  return {
-    type,
-    data: (values) => {
-      // Signed and unsigned values have the same bit patterns.
-      const data = new BigInt64Array(values.length);
-      const presence = new Presence(values.length);
-      for (let row = 0; row < values.length; row++) {
-        const value = values[row] ?? null;
-        const long = value === null ? undefined : longOf(value);
-        if (long === undefined) continue;
-        data[row] = long;
-        presence.set(row);
-      }
-      const isSigned = !(type instanceof arrow.Uint64);
-      return arrow.makeData({
-        type,
-        length: values.length,
-        data: isSigned ? data : new BigUint64Array(data.buffer),
-        ...presence,
-      } as never);
-    },
-  };
+  return numbers(arrow, type, type instanceof arrow.Uint64 ? BigUint64Array : BigInt64Array, longOf);
 }
 
 function days(arrow: Arrow): ArrowColumn {

@@ -39,7 +39,7 @@ async function* partsOf(messages: AsyncIterable<ArrowMessage>): AsyncGenerator<U
   for await (const message of messages) if (message.dataHeader.length > 0) yield streamPart(message);
 }
 
-async function* startingWith(first: Uint8Array, rest: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+export async function* startingWith<T>(first: T, rest: AsyncIterable<T>): AsyncGenerator<T> {
   yield first;
   yield* rest;
 }

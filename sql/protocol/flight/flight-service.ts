@@ -15,7 +15,7 @@ import {
 import { actionOf, actions } from './actions.ts';
 import type { Arrow } from './arrow-columns.ts';
 import { type ArrowMessage, BatchWriter, openingMessage, schemaMessage, schemaOf } from './arrow-messages.ts';
-import { parameterRows, readArrow } from './arrow-parameters.ts';
+import { parameterRows, readArrow, startingWith } from './arrow-parameters.ts';
 import { type Command, commandIn, commandOf } from './commands.ts';
 import type { FlightLogin, Kinds } from './flight-login.ts';
 import { ingest } from './ingest.ts';
@@ -226,11 +226,6 @@ export class FlightService {
 
 function fail(error: unknown): never {
   throw asRpcError(error);
-}
-
-async function* startingWith<T>(first: T, rest: AsyncIterable<T>): AsyncGenerator<T> {
-  yield first;
-  yield* rest;
 }
 
 /** Sends messages with backpressure, and stops if the client disconnects. */

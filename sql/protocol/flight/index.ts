@@ -7,7 +7,7 @@ import { type Address, type Env, type Opened, PeriodicTask } from '../../../base
 import { flight, GrpcServer, type RpcCertificate } from '../../../base/rpc/index.ts';
 import type { SessionFactory } from '../mysql/session-port.ts';
 import { FlightService } from './flight-service.ts';
-import { LOOK_MS } from './limits.ts';
+import { IDLE_CHECK_MS } from './limits.ts';
 import { Logins } from './logins.ts';
 
 export interface FlightOptions {
@@ -27,7 +27,7 @@ export async function openFlightServer(env: Env, options: FlightOptions, opened:
   const context = { clock: env.clock, random: env.random, sessions, newConnectionId };
   const logins = opened.add(new Logins(context, certificate !== undefined), (it) => it.close());
   const tidying = opened.add(
-    new PeriodicTask({ timers: env.timers, intervalMs: LOOK_MS, round: () => logins.tidy() }),
+    new PeriodicTask({ timers: env.timers, intervalMs: IDLE_CHECK_MS, round: () => logins.tidy() }),
     (it) => it.close(),
   );
   tidying.start();

@@ -18,7 +18,7 @@ export const MAX_HANDLES = 1000;
 export const SESSION_IDLE_MS = 600_000;
 /** A token expires after this much idle time. */
 export const LOGIN_IDLE_MS = 86_400_000;
-export const LOOK_MS = 10_000;
+export const IDLE_CHECK_MS = 10_000;
 
 /** The maximum number of parameter rows for one execution of a prepared statement. */
 export const MAX_PARAMETER_ROWS = 100_000;

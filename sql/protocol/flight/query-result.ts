@@ -22,8 +22,8 @@ export class QueryResult implements ResultWriter {
   #isWanted = false;
   #isAbandoned = false;
   #end: { readonly error: unknown } | undefined;
-  #room: (() => void) | undefined;
-  #news: (() => void)[] = [];
+  #resume: (() => void) | undefined;
+  readonly #readers: (() => void)[] = [];
 
   constructor(hold: (types: readonly FieldType[]) => SpillableRowBuffer) {
     this.#hold = hold;
@@ -38,7 +38,7 @@ export class QueryResult implements ResultWriter {
   columns(columns: readonly ResultColumn[]): void {
     this.#isLater = this.#columns !== undefined;
     this.#columns ??= columns;
-    this.#tell();
+    this.#wakeReaders();
   }
 
   rows(batch: Batch): ValueOrPromise<void> {
@@ -48,10 +48,10 @@ export class QueryResult implements ResultWriter {
       return this.#held.append(batch);
     }
     this.#batches.push(batch);
-    this.#tell();
+    this.#wakeReaders();
     if (this.#batches.length < MAX_WAITING_BATCHES) return;
     return new Promise((resolve) => {
-      this.#room = resolve;
+      this.#resume = resolve;
     });
   }
 
@@ -61,12 +61,12 @@ export class QueryResult implements ResultWriter {
   settle(error?: unknown): void {
     this.#end = { error };
     if (this.#isAbandoned) void this.#held?.close();
-    this.#tell();
+    this.#wakeReaders();
   }
 
   /** The query waits for the reader. */
   get isStalled(): boolean {
-    return this.#room !== undefined;
+    return this.#resume !== undefined;
   }
 
   get isSettled(): boolean {
@@ -76,26 +76,24 @@ export class QueryResult implements ResultWriter {
   /** Stops applying backpressure, because the session is needed for another statement. */
   release(): void {
     this.#isWanted = true;
-    this.#makeRoom();
+    this.#resumeQuery();
   }
 
-  #makeRoom(): void {
-    const room = this.#room;
-    this.#room = undefined;
-    room?.();
+  #resumeQuery(): void {
+    const resume = this.#resume;
+    this.#resume = undefined;
+    resume?.();
   }
 
-  #tell(): void {
-    const news = this.#news;
-    this.#news = [];
-    for (const tell of news) tell();
+  #wakeReaders(): void {
+    for (const wake of this.#readers.splice(0)) wake();
   }
 
   // ---- the reader's side ----------------------------------------------------------------------------------------------
 
-  #untilNews(): Promise<void> {
+  #untilChanged(): Promise<void> {
     return new Promise((resolve) => {
-      this.#news.push(resolve);
+      this.#readers.push(resolve);
     });
   }
 
@@ -104,14 +102,14 @@ export class QueryResult implements ResultWriter {
    * statement's error.
    */
   async described(): Promise<readonly ResultColumn[]> {
-    while (this.#columns === undefined && this.#end === undefined) await this.#untilNews();
+    while (this.#columns === undefined && this.#end === undefined) await this.#untilChanged();
     if (this.#columns === undefined && this.#end?.error !== undefined) throw this.#end.error;
     return this.#columns ?? [];
   }
 
   /** Waits for the statement to finish. Rejects with its error. */
   async affectedRows(): Promise<number> {
-    while (this.#end === undefined) await this.#untilNews();
+    while (this.#end === undefined) await this.#untilChanged();
     if (this.#end.error !== undefined) throw this.#end.error;
     return this.#affectedRows;
   }
@@ -120,14 +118,14 @@ export class QueryResult implements ResultWriter {
     for (;;) {
       const batch = this.#batches.shift();
       if (batch !== undefined) {
-        this.#makeRoom();
+        this.#resumeQuery();
         return batch;
       }
       if (this.#end !== undefined) {
         if (this.#end.error !== undefined) throw this.#end.error;
         return this.#nextHeld();
       }
-      await this.#untilNews();
+      await this.#untilChanged();
     }
   }
 
@@ -144,7 +142,7 @@ export class QueryResult implements ResultWriter {
   async close(): Promise<void> {
     this.#isAbandoned = true;
     this.#batches = [];
-    this.#makeRoom();
+    this.#resumeQuery();
     if (!this.isSettled) return;
     await this.#heldReader?.close();
     await this.#held?.close();

@@ -11,7 +11,7 @@ import { textOf } from './messages/client-charset.ts';
 import { writeColumnDefinition } from './messages/column-definition.ts';
 import { readDumpCommand, readRegistration } from './messages/replica-commands.ts';
 import type { ResultCharset } from './messages/result-charset.ts';
-import type { PacketResultWriter } from './messages/result-writer.ts';
+import { EMPTY_OK, type PacketResultWriter } from './messages/result-writer.ts';
 import type { DumpCommand, SqlSession } from './session-port.ts';
 import { StatementCommands } from './statement-commands.ts';
 import { Command } from './wire/constants.ts';
@@ -25,12 +25,10 @@ export interface CommandConnection {
   resultCharset(): ResultCharset | undefined;
   changeUser(payload: Buffer): Promise<void>;
   /** Closes the connection after the response to the current command. */
-  endAfterAnswer(): void;
+  endAfterResponse(): void;
   /** Switches the connection to sending binlog events and discarding input. It closes when the current command ends. */
   streamEvents(): DumpClient;
 }
-
-const EMPTY_OK = { affectedRows: 0, lastInsertId: 0, warnings: 0, info: '' } as const;
 
 /** COM_SET_OPTION's two options. */
 const MULTI_STATEMENTS_ON = 0;
@@ -87,15 +85,9 @@ export class CommandDispatcher {
       case Command.STATISTICS:
         return this.#answerStatistics();
       case Command.PROCESS_KILL:
-        this.#writer.begin('text');
-        return session.query(
-          Buffer.from(`KILL ${new PayloadReader(payload, 1).u32()}`),
-          this.#writer,
-          this.#queryOptions,
-        );
+        return this.run(queryCommand(`KILL ${new PayloadReader(payload, 1).u32()}`), session);
       case Command.PROCESS_INFO:
-        this.#writer.begin('text');
-        return session.query(Buffer.from('SHOW PROCESSLIST'), this.#writer, this.#queryOptions);
+        return this.run(queryCommand('SHOW PROCESSLIST'), session);
       case Command.CHANGE_USER:
         return chain(this.#statements.clear(), () => this.#connection.changeUser(payload));
       case Command.RESET_CONNECTION:
@@ -134,7 +126,7 @@ export class CommandDispatcher {
     try {
       return readDumpCommand(payload);
     } catch (error) {
-      this.#connection.endAfterAnswer();
+      this.#connection.endAfterResponse();
       throw error;
     }
   }
@@ -169,4 +161,8 @@ export class CommandDispatcher {
     }
     this.#writer.endWith(0, 0);
   }
+}
+
+function queryCommand(sql: string): Buffer {
+  return Buffer.concat([Buffer.of(Command.QUERY), Buffer.from(sql)]);
 }

@@ -12,7 +12,6 @@ import { nestingTooDeep } from '../../../parser/index.ts';
 import type { DumpClient } from '../../statement/binary-log.ts';
 import { admit, checkTransport } from './auth/admission.ts';
 import type { AuthenticationExchange, Authenticator } from './auth/authenticator.ts';
-import { DEFAULT_PLUGIN } from './auth/authenticator.ts';
 import { ClientOrigin, type TrustedProxies } from './client-origin.ts';
 import { CommandDispatcher } from './command-dispatcher.ts';
 import { EventStream } from './event-stream.ts';
@@ -23,11 +22,12 @@ import {
   NONCE_BYTES,
   readChangeUser,
   readHandshakeResponse,
+  SERVER_CAPABILITIES,
   writeGreeting,
 } from './handshake.ts';
 import { MAX_BUFFERED_INPUT_BYTES, MAX_HANDSHAKE_PACKET_BYTES, MAX_QUEUED_OUTPUT_BYTES } from './limits.ts';
 import type { ResultCharset } from './messages/result-charset.ts';
-import { PacketResultWriter, type ResponseOutput } from './messages/result-writer.ts';
+import { EMPTY_OK, PacketResultWriter, type ResponseOutput } from './messages/result-writer.ts';
 import type { QueryStatistics } from './query-statistics.ts';
 import type {
   ConnectionControl,
@@ -40,7 +40,7 @@ import { TLS_VERSIONS, type TlsVersion } from './tls-versions.ts';
 import type { TlsContext, Transport, TransportListener } from './transport.ts';
 import { CompressedStream } from './wire/compressed-stream.ts';
 import { Capability, Command, Status } from './wire/constants.ts';
-import { PacketBuffer } from './wire/packet-buffer.ts';
+import { PacketBuffer, returnBuffer } from './wire/packet-buffer.ts';
 import { PacketSplitter, type SplitResult } from './wire/packet-splitter.ts';
 import { MalformedPacketError } from './wire/payload-reader.ts';
 
@@ -55,8 +55,6 @@ export interface ConnectionHost {
   readonly secureContext: ((versions: readonly TlsVersion[]) => ValueOrPromise<TlsContext>) | undefined;
   readonly connectTimeoutMs: number;
   readonly proxies: TrustedProxies | undefined;
-  /** Without SSL, which is added for each connection that may use TLS. */
-  readonly capabilities: number;
   readonly figures: QueryStatistics;
   statistics(): string;
   internalError(error: unknown, connectionId: number): void;
@@ -88,7 +86,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   #paused = false;
   /** Set while a multi-packet exchange (authentication, LOCAL INFILE) waits for the client. */
   #waiter: { readonly resolve: (packet: Buffer) => void; readonly reject: (error: Error) => void } | undefined;
-  #drainWaiters: (() => void)[] = [];
+  readonly #drainWaiters: (() => void)[] = [];
   #closeAfterResponse = false;
   /** The server is shutting down, so the connection closes as soon as it has no open transaction. */
   #isLeaving = false;
@@ -133,16 +131,9 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     const { secureContext, sessions } = this.#host;
     const versions = sessions.tlsVersions ?? TLS_VERSIONS;
     const offersTls = secureContext !== undefined && versions.length > 0;
-    const capabilities = this.#host.capabilities | (offersTls ? Capability.SSL : 0);
+    const capabilities = SERVER_CAPABILITIES | (offersTls ? Capability.SSL : 0);
     const nonce = this.#newNonce();
-    writeGreeting(this.out, {
-      version: this.#host.version,
-      connectionId: this.connectionId,
-      nonce,
-      capabilities,
-      status: Status.AUTOCOMMIT,
-      plugin: DEFAULT_PLUGIN,
-    });
+    writeGreeting(this.out, { version: this.#host.version, connectionId: this.connectionId, nonce, capabilities });
     let payload = await this.#exchange();
     if (offersTls && isSslRequest(payload)) {
       const context = await secureContext(versions);
@@ -206,7 +197,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     this.#session = await this.#host.sessions.open(this.#identity, this);
     this.#splitter.maxPacketBytes = Number(this.#session.protocolVariable('max_allowed_packet'));
     this.#session.setMultiStatements((this.capabilities & Capability.MULTI_STATEMENTS) !== 0);
-    this.#writer.ok({ affectedRows: 0, lastInsertId: 0, warnings: 0, info: '' }, false);
+    this.#writer.ok(EMPTY_OK, false);
   }
 
   #authenticationExchange(response: HandshakeResponse, nonce: Buffer): AuthenticationExchange {
@@ -246,7 +237,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     }
   }
 
-  endAfterAnswer(): void {
+  endAfterResponse(): void {
     this.#closeAfterResponse = true;
   }
 
@@ -360,15 +351,11 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     this.#busy = true;
     const isQuery = payload[0] === Command.QUERY || payload[0] === Command.STMT_EXECUTE;
     this.#queryStartedMs = isQuery ? this.#lastActivityMs : 0;
-    let done: ValueOrPromise<void>;
+    let done: ValueOrPromise<void> | undefined;
     try {
       done = this.#dispatcher.run(payload, session);
     } catch (error) {
       this.#answerError(error);
-      this.#queryDone();
-      this.#busy = false;
-      if (this.#closeAfterResponse) this.#finish();
-      return;
     }
     if (done === undefined) {
       this.#queryDone();
@@ -471,7 +458,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
       out.release();
     } else if (out.isStream) {
       const { buffer } = out;
-      if (transport.writeLarge(out.built(), () => PacketBuffer.giveBack(buffer))) out.release();
+      if (transport.writeLarge(out.built(), () => returnBuffer(buffer))) out.release();
       else out.detach();
     } else if (transport.write(out.buffer, out.position)) {
       out.release();
@@ -481,9 +468,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   }
 
   onDrain(): void {
-    const waiters = this.#drainWaiters;
-    this.#drainWaiters = [];
-    for (const resolve of waiters) resolve();
+    for (const resolve of this.#drainWaiters.splice(0)) resolve();
   }
 
   // ---- ConnectionControl, used by the session ----

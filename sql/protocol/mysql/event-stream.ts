@@ -3,20 +3,13 @@
  * event-loop iteration are written together.
  */
 
-import { isPromise, recoverWith, reportIfBug, type Timers, type ValueOrPromise } from '../../../base/index.ts';
+import { isPromise, recoverWith, reportIfBug, type Timers } from '../../../base/index.ts';
 import type { DumpClient } from '../../statement/binary-log.ts';
 import { STREAM_FLUSH_BYTES } from './limits.ts';
-import type { PacketBuffer } from './wire/packet-buffer.ts';
-
-/** What the stream needs of its connection. */
-export interface EventOutput {
-  readonly out: PacketBuffer;
-  /** Returns a promise while the client is applying backpressure. Throws once the client has disconnected. */
-  flush(): ValueOrPromise<void>;
-}
+import type { ResponseOutput } from './messages/result-writer.ts';
 
 export class EventStream implements DumpClient {
-  readonly #output: EventOutput;
+  readonly #output: Pick<ResponseOutput, 'out' | 'flush'>;
   readonly #timers: Pick<Timers, 'nextTurn'>;
   #wake: (() => void) | undefined;
   #isGone = false;
@@ -26,7 +19,7 @@ export class EventStream implements DumpClient {
   /** Resolves when the client has drained the output. */
   #behind: Promise<void> | undefined;
 
-  constructor(output: EventOutput, timers: Pick<Timers, 'nextTurn'>) {
+  constructor(output: Pick<ResponseOutput, 'out' | 'flush'>, timers: Pick<Timers, 'nextTurn'>) {
     this.#output = output;
     this.#timers = timers;
   }

@@ -2,9 +2,10 @@
 
 import { defined } from '../../../base/index.ts';
 import { type Charset, findCharset, findCollation, sqlErrors } from '../../../engine/index.ts';
+import { DEFAULT_PLUGIN } from './auth/authenticator.ts';
 import { MAX_CONNECTION_ATTRIBUTES_BYTES } from './limits.ts';
 import { isClientCharset, textOf } from './messages/client-charset.ts';
-import { Capability } from './wire/constants.ts';
+import { Capability, Status } from './wire/constants.ts';
 import type { PacketBuffer } from './wire/packet-buffer.ts';
 import { MalformedPacketError, PayloadReader } from './wire/payload-reader.ts';
 
@@ -13,13 +14,38 @@ export const NONCE_BYTES = 20;
 /** utf8mb4_0900_ai_ci, the server's default collation. */
 const DEFAULT_COLLATION_ID = 255;
 
+/** Without SSL, which is added for each connection that may use TLS. */
+export const SERVER_CAPABILITIES =
+  Capability.LONG_PASSWORD |
+  Capability.FOUND_ROWS |
+  Capability.LONG_FLAG |
+  Capability.CONNECT_WITH_DB |
+  Capability.COMPRESS |
+  Capability.ODBC |
+  Capability.LOCAL_FILES |
+  Capability.IGNORE_SPACE |
+  Capability.PROTOCOL_41 |
+  Capability.INTERACTIVE |
+  Capability.IGNORE_SIGPIPE |
+  Capability.TRANSACTIONS |
+  Capability.RESERVED |
+  Capability.SECURE_CONNECTION |
+  Capability.MULTI_STATEMENTS |
+  Capability.MULTI_RESULTS |
+  Capability.PS_MULTI_RESULTS |
+  Capability.PLUGIN_AUTH |
+  Capability.CONNECT_ATTRS |
+  Capability.PLUGIN_AUTH_LENENC |
+  Capability.CAN_HANDLE_EXPIRED_PASSWORDS |
+  Capability.SESSION_TRACK |
+  Capability.DEPRECATE_EOF |
+  Capability.OPTIONAL_RESULTSET_METADATA;
+
 export interface Greeting {
   readonly version: string;
   readonly connectionId: number;
   readonly nonce: Buffer;
   readonly capabilities: number;
-  readonly status: number;
-  readonly plugin: string;
 }
 
 export function writeGreeting(out: PacketBuffer, greeting: Greeting): void {
@@ -32,13 +58,13 @@ export function writeGreeting(out: PacketBuffer, greeting: Greeting): void {
   out.u8(0);
   out.u16(greeting.capabilities & 0xffff);
   out.u8(DEFAULT_COLLATION_ID);
-  out.u16(greeting.status);
+  out.u16(Status.AUTOCOMMIT);
   out.u16(greeting.capabilities >>> 16);
   out.u8(NONCE_BYTES + 1);
   out.zeros(10);
   out.bytes(greeting.nonce.subarray(8));
   out.u8(0);
-  out.text(greeting.plugin);
+  out.text(DEFAULT_PLUGIN);
   out.u8(0);
   out.end();
 }

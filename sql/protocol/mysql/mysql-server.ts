@@ -24,38 +24,11 @@ import type { MySqlServerOptions, TlsCredentials } from './server-options.ts';
 import type { SessionFactory } from './session-port.ts';
 import { TLS_VERSIONS, type TlsVersion } from './tls-versions.ts';
 import { type TlsContext, Transport } from './transport.ts';
-import { Capability } from './wire/constants.ts';
 
 const TIMEOUT_CHECK_MS = 1000;
 /** The listen backlog, which the OS may cap. A client that overflows it retries only after seconds. */
 const BACKLOG = 4096;
 const MAX_CONNECTION_ID = 0xffff_ffff;
-
-const CAPABILITIES =
-  Capability.LONG_PASSWORD |
-  Capability.FOUND_ROWS |
-  Capability.LONG_FLAG |
-  Capability.CONNECT_WITH_DB |
-  Capability.COMPRESS |
-  Capability.ODBC |
-  Capability.LOCAL_FILES |
-  Capability.IGNORE_SPACE |
-  Capability.PROTOCOL_41 |
-  Capability.INTERACTIVE |
-  Capability.IGNORE_SIGPIPE |
-  Capability.TRANSACTIONS |
-  Capability.RESERVED |
-  Capability.SECURE_CONNECTION |
-  Capability.MULTI_STATEMENTS |
-  Capability.MULTI_RESULTS |
-  Capability.PS_MULTI_RESULTS |
-  Capability.PLUGIN_AUTH |
-  Capability.CONNECT_ATTRS |
-  Capability.PLUGIN_AUTH_LENENC |
-  Capability.CAN_HANDLE_EXPIRED_PASSWORDS |
-  Capability.SESSION_TRACK |
-  Capability.DEPRECATE_EOF |
-  Capability.OPTIONAL_RESULTSET_METADATA;
 
 export class MySqlServer {
   readonly figures = new QueryStatistics();
@@ -95,7 +68,6 @@ export class MySqlServer {
       secureContext,
       connectTimeoutMs: options.connectTimeoutMs,
       proxies: proxyProtocol && new TrustedProxies(proxyProtocol),
-      capabilities: CAPABILITIES,
       figures: this.figures,
       statistics: () => this.#statistics(),
       internalError: (error, id) => options.onInternalError?.(error, id),

@@ -10,7 +10,7 @@ import { MAX_STATEMENTS_PER_CONNECTION } from './limits.ts';
 import { type ParameterTypes, readParameters } from './messages/bound-parameters.ts';
 import { type Cursor, CursorWriter } from './messages/cursor.ts';
 import { parameterColumns } from './messages/parameter-columns.ts';
-import type { PacketResultWriter } from './messages/result-writer.ts';
+import { EMPTY_OK, type PacketResultWriter } from './messages/result-writer.ts';
 import type { BoundParameter, PreparedStatementInfo, SqlSession } from './session-port.ts';
 import { Capability, Status } from './wire/constants.ts';
 import { PayloadReader } from './wire/payload-reader.ts';
@@ -157,9 +157,7 @@ export class StatementCommands {
   reset(payload: Buffer): ValueOrPromise<void> {
     const statement = this.#statement(new PayloadReader(payload, 1).u32());
     forgetLongData(statement);
-    return chain(closeCursor(statement), () =>
-      this.#writer.ok({ affectedRows: 0, lastInsertId: 0, warnings: 0, info: '' }, false),
-    );
+    return chain(closeCursor(statement), () => this.#writer.ok(EMPTY_OK, false));
   }
 
   /** This command has no response, so its errors are reported when the statement is executed. */

@@ -326,3 +326,8 @@ export function decodeBinlogNote(key: Key, value: Uint8Array): BinlogNote {
     value: bytes[end] === 0 ? undefined : bytes.subarray(end + 1),
   };
 }
+
+/** Returns whether the binlog has at least this event format, given its settings record. Without a binlog, it is true. */
+export function hasEventFormat(settings: Uint8Array | undefined, format: number): boolean {
+  return settings === undefined || (decodeBinlogSettings(settings).eventFormat ?? 1) >= format;
+}

@@ -7,6 +7,7 @@
 import { type Key, type KeyRange, keyOf, prefixRange } from '../../../base/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
 import type { LogFile, LogPosition } from '../../statement/binary-log.ts';
+import { decodeRecord } from './json-records.ts';
 import { scanLatest } from './range-scans.ts';
 
 const PREFIX = 'mshoal:binlog:slot:';
@@ -86,18 +87,13 @@ export function bytesAfter({ file, position }: LogPosition, files: readonly LogF
   );
 }
 
-export function encodeSlot(slot: BinlogSlot): Uint8Array {
-  return Buffer.from(JSON.stringify(slot));
-}
-
-export function decodeSlot(value: Uint8Array): BinlogSlot {
-  return JSON.parse(Buffer.from(value).toString()) as BinlogSlot;
-}
-
 /** Returns all slots by name. */
 export async function readSlots(storage: Storage): Promise<ReadonlyMap<string, BinlogSlot>> {
   const pairs = await scanLatest(storage, SLOTS);
   return new Map(
-    pairs.map(({ key, value }) => [Buffer.from(key, 'latin1').toString().slice(PREFIX.length), decodeSlot(value)]),
+    pairs.map(({ key, value }) => [
+      Buffer.from(key, 'latin1').toString().slice(PREFIX.length),
+      decodeRecord<BinlogSlot>(value),
+    ]),
   );
 }

@@ -8,7 +8,6 @@ import type {
   BulkWrite,
   BulkWriteOptions,
   ChangeNotices,
-  CommitBound,
   ConflictBackOff,
   GarbageCollection,
   PreparedTransactions,
@@ -18,18 +17,9 @@ import type {
   Transaction,
   TransactionOptions,
 } from '../../../tikv-lite/index.ts';
+import type { SchemaSync } from './schema-sync.ts';
 
-/** The schema lease, as `BoundedStorage` needs it. */
-export interface SchemaLease {
-  /** The commit timestamp bound for transactions that begin now. */
-  readonly commitBound: CommitBound;
-  /** Returns whether the local schema is valid for reads at `ts`. */
-  covers(ts: Ts): boolean;
-  /** Returns whether the local schema is valid for reads of the latest data that have finished by now. */
-  isRunning(): boolean;
-  /** Resolves when the lease extends past `ts`. The schema may have changed by then. Rejects with 'unavailable'. */
-  extend(ts: Ts): Promise<void>;
-}
+type SchemaLease = Pick<SchemaSync, 'commitBound' | 'covers' | 'isRunning' | 'extend'>;
 
 export class BoundedStorage implements Storage {
   readonly #storage: Storage;

@@ -30,6 +30,11 @@ export interface ReferencingKey {
   readonly foreignKey: ForeignKeyInfo;
 }
 
+/** Returns the tables and views of all databases. */
+export function allTables(databases: ReadonlyMap<string, CatalogDatabase>): TableInfo[] {
+  return [...databases.values()].flatMap(({ tables }) => [...tables.values()]);
+}
+
 const NO_PROGRAMS: readonly ProgramInfo[] = [];
 
 export class CatalogSnapshot {
@@ -129,11 +134,10 @@ export class CatalogSnapshot {
   tableById(id: number): TableInfo | undefined {
     if (this.#byId === undefined) {
       this.#byId = new Map();
-      for (const { tables } of this.databases.values())
-        for (const table of tables.values()) {
-          this.#byId.set(table.id, table);
-          for (const id of storedIds(table)) this.#byId.set(id, table);
-        }
+      for (const table of allTables(this.databases)) {
+        this.#byId.set(table.id, table);
+        for (const id of storedIds(table)) this.#byId.set(id, table);
+      }
     }
     return this.#byId.get(id);
   }

@@ -31,12 +31,12 @@ import { BoundedStorage } from './bounded-storage.ts';
 import { type CatalogDatabase, CatalogSnapshot } from './catalog-snapshot.ts';
 import type { DdlJob } from './ddl-job.ts';
 import { DiscardedRanges, recordDiscarded } from './discarded-ranges.ts';
-import { type LocalLocks, LockKeeper } from './explicit-locks.ts';
+import { LockKeeper } from './explicit-locks.ts';
 import { fixedFeatures, type GatewayFeatures } from './gateway-features.ts';
 import { HiddenTables } from './hidden-tables.ts';
 import { encodeCounter, IdAllocator, parseCounter } from './id-allocator.ts';
 import { JobLeases } from './job-lease.ts';
-import type { JobRecorder, PendingChange } from './job-recorder.ts';
+import type { JobRecorder } from './job-recorder.ts';
 import { encodeDatabase, encodeTable } from './meta-json.ts';
 import {
   autoIncrementKey,
@@ -213,15 +213,15 @@ export class SchemaEdit {
   putTable(database: DatabaseInfo, table: TableInfo): void {
     const info = this.#keepsWords ? table : withoutWords(table, this.snapshot.tableById(table.id));
     this.#touchTable(info);
-    const replaced = this.#tablesOf(database.name).get(info.name);
+    const replaced = this.#entry(database.name).tables.get(info.name);
     if (replaced !== undefined) this.#touchTable(replaced);
-    this.#tablesOf(database.name).set(info.name, info);
+    this.#entry(database.name).tables.set(info.name, info);
     this.transaction.put(tableKey(database.id, info.id), encodeTable(info));
   }
 
   dropTable(database: DatabaseInfo, info: TableInfo): void {
     this.#touchTable(info);
-    this.#tablesOf(database.name).delete(info.name);
+    this.#entry(database.name).tables.delete(info.name);
     this.transaction.delete(tableKey(database.id, info.id));
   }
 
@@ -252,10 +252,6 @@ export class SchemaEdit {
   /** Returns all databases, including the edits so far. */
   databases(): ReadonlyMap<string, CatalogDatabase> {
     return this.#databases;
-  }
-
-  #tablesOf(database: string): Map<string, TableInfo> {
-    return this.#entry(database).tables;
   }
 
   #entry(database: string): EditedDatabase {
@@ -355,7 +351,8 @@ export class Catalog {
     this.metadataLocks = new MetadataLocks({ ...options, version: () => this.#snapshot.version });
     this.serverLocks = new ServerLocks(options);
     this.lockKeeper = new LockKeeper({
-      ...this.#locks(),
+      metadataLocks: this.metadataLocks,
+      serverLocks: this.serverLocks,
       ...options,
       others: sync,
       untilXaEnds: (conflicts, keepWaiting) => this.#untilXaEnds(conflicts, keepWaiting),
@@ -371,19 +368,10 @@ export class Catalog {
   static async open(storage: Storage, options: CatalogOptions): Promise<Catalog> {
     const catalog = new Catalog(storage, new CatalogSnapshot(0, NO_TS, new Map(), new Map()), options);
     await catalog.reload();
-    await options.sync?.start({
-      ...catalog.#locks(),
-      version: () => catalog.#snapshot.version,
-      reload: async () => (await catalog.reload()).version,
-      tableChanged: (tableId) => catalog.#forgetIds(tableId),
-    });
+    await options.sync?.start(catalog);
     if (catalog.#keepsHistory) await catalog.history.mend(catalog.#snapshot.version);
     catalog.unfinished.start();
     return catalog;
-  }
-
-  #locks(): LocalLocks {
-    return { metadataLocks: this.metadataLocks, serverLocks: this.serverLocks };
   }
 
   /** This gateway's id in the cluster. */
@@ -517,14 +505,12 @@ export class Catalog {
     schema.transaction.delete(key);
   }
 
-  #forgetIds(tableId: number): void {
-    for (const { info, tables } of this.#snapshot.databases.values()) {
-      for (const table of tables.values()) {
-        if (table.id !== tableId) continue;
-        this.ids.forget(autoIncrementKey(info.id, tableId));
-        this.ids.forget(rowIdKey(info.id, tableId));
-      }
-    }
+  /** Drops the cached id ranges of a table to which another gateway had exclusive access. */
+  forgetIds(tableId: number): void {
+    const table = this.#snapshot.tableById(tableId);
+    if (table?.id !== tableId) return;
+    this.ids.forget(autoIncrementKey(table.databaseId, tableId));
+    this.ids.forget(rowIdKey(table.databaseId, tableId));
   }
 
   /**
@@ -532,17 +518,13 @@ export class Catalog {
    * must have no effects outside the SchemaEdit. If it throws, nothing is changed. `note` records the DDL job that the
    * change belongs to.
    */
-  change<T>(edit: (schema: SchemaEdit) => ValueOrPromise<T>, note?: JobRecorder): Promise<T> {
-    const turn = this.#lastChange.then(() => retryOnConflict(this.#storage, () => this.#changeOnce(edit, note)));
-    this.#lastChange = turn.catch(reportIfBug);
-    return this.#sync === undefined ? turn : this.#published(turn, this.#sync);
-  }
-
-  /** Waits until every gateway has loaded the change. */
-  async #published<T>(change: Promise<T>, sync: SchemaSync): Promise<T> {
-    const answer = await change;
-    await sync.published(this.#snapshot.version);
-    return answer;
+  async change<T>(edit: (schema: SchemaEdit) => ValueOrPromise<T>, note?: JobRecorder): Promise<T> {
+    const queued = this.#lastChange.then(() => retryOnConflict(this.#storage, () => this.#changeOnce(edit, note)));
+    this.#lastChange = queued.catch(reportIfBug);
+    const result = await queued;
+    // Wait until every gateway has loaded the change.
+    await this.#sync?.published(this.#snapshot.version);
+    return result;
   }
 
   async #changeOnce<T>(edit: (schema: SchemaEdit) => ValueOrPromise<T>, note?: JobRecorder): Promise<T> {
@@ -556,19 +538,19 @@ export class Catalog {
         throw new TransactionError('write-conflict', 'another DDL statement changed the schema concurrently');
       const keepsWords = await this.features.isActive('fulltext-entries');
       const schema = new SchemaEdit(base, transaction, nextId, { jobId: note?.job?.id, keepsWords });
-      const answer = await edit(schema);
+      const result = await edit(schema);
       if (!transaction.isDirty) {
         await transaction.rollback();
-        return answer;
+        return result;
       }
       if (schema.touched.databases.size === 0 && schema.touched.tables.size === 0) {
         transaction.put(nextGlobalIdKey, encodeCounter(schema.nextId));
         await transaction.commit();
-        return answer;
+        return result;
       }
       const placed = await this.placement?.follow(schema);
       const version = base.version + 1;
-      const jobId = await note?.write(this.#pendingChange(schema, version));
+      const jobId = await note?.write(schema, version, this.clock.nowMs());
       transaction.put(schemaVersionKey, encodeCounter(BigInt(version)));
       transaction.put(nextGlobalIdKey, encodeCounter(schema.nextId));
       if (this.#keepsHistory) {
@@ -586,30 +568,11 @@ export class Catalog {
       this.#snapshot = new CatalogSnapshot(version, commitTs, schema.databases(), new Map(this.#virtualSchemas));
       this.onChange?.();
       await placed?.();
-      return answer;
+      return result;
     } catch (error) {
       await transaction.rollback();
       throw error;
     }
-  }
-
-  #pendingChange(schema: SchemaEdit, version: number): PendingChange {
-    const { transaction, snapshot, touched } = schema;
-    const databases = [...schema.databases().values()];
-    return {
-      transaction,
-      versionBefore: snapshot.version,
-      version,
-      nowMs: this.clock.nowMs(),
-      touched,
-      database: (id) => databases.find(({ info }) => info.id === id)?.info,
-      table: (id) => {
-        const database = databases.find(({ info }) => info.id === touched.tables.get(id)?.databaseId);
-        const find = (tables: ReadonlyMap<string, TableInfo>) => [...tables.values()].find((table) => table.id === id);
-        return (database && find(database.tables)) ?? databases.map(({ tables }) => find(tables)).find(Boolean);
-      },
-      allocateId: () => schema.allocateId(),
-    };
   }
 
   /** Returns unused reserved ids. The storage stays open, because the caller owns it. */

@@ -80,10 +80,6 @@ export interface DdlJob {
   readonly work?: JobWork | undefined;
 }
 
-export function encodeJob(job: DdlJob): Buffer {
-  return Buffer.from(JSON.stringify(job));
-}
-
 export function decodeJob(value: Uint8Array): DdlJob {
   return JSON.parse(Buffer.from(value).toString()) as DdlJob;
 }

@@ -16,6 +16,7 @@ import {
 } from '../../../base/index.ts';
 import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
 import { discardedRangeKey, discardedRanges } from './meta-keys.ts';
+import { inTransaction } from './metadata-transaction.ts';
 import { pagesOf } from './range-scans.ts';
 import { expireRecycled } from './recycle-bin.ts';
 import { SCHEMA_LEASE_MS } from './schema-sync.ts';
@@ -90,12 +91,7 @@ export class DiscardedRanges {
     // DROP INDEX does not wait for writers, and an entry of the index may be the primary lock of a prepared transaction.
     if (await isLockedByXa(this.#storage, range)) return;
     await this.#storage.destroyRange(range);
-    const transaction = this.#storage.begin(await this.#storage.currentTs(), {
-      mode: 'optimistic',
-      maxMemoryBytes: 1 << 20,
-    });
-    transaction.delete(key);
-    await transaction.commit();
+    await inTransaction(this.#storage, (transaction) => transaction.delete(key));
   }
 
   async close(): Promise<void> {

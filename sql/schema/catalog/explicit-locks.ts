@@ -9,15 +9,15 @@
  */
 
 import { type Clock, pause, type Timers } from '../../../base/index.ts';
-import { SqlError, sqlErrors } from '../../../engine/index.ts';
-import type { ExclusiveClaim, HeldTable, MetadataLocks } from './metadata-locks.ts';
+import { sqlErrors } from '../../../engine/index.ts';
+import { type ExclusiveClaim, type HeldTable, isLockTimeout, type MetadataLocks } from './metadata-locks.ts';
 import type { LockRecord } from './schema-records.ts';
 import type { LockWaitOptions, ServerLocks } from './server-locks.ts';
 
 const FIRST_HOLD_MS = 500;
 const MAX_HOLD_MS = 2000;
-const FIRST_LOOK_MS = 1;
-const MAX_LOOK_MS = 25;
+const FIRST_POLL_MS = 1;
+const MAX_POLL_MS = 25;
 
 export type LockRequest = Omit<LockRecord, 'name'>;
 
@@ -25,7 +25,7 @@ export interface SessionLock {
   readonly name: string;
   readonly tables: ReadonlySet<number>;
   /** The addresses of gateways that are too old to enforce the lock. */
-  readonly heedless: readonly string[];
+  readonly outdatedGateways: readonly string[];
   /** Must be called only once. */
   release(): Promise<void>;
 }
@@ -41,9 +41,9 @@ export interface SharedLocks {
   announce(lock: LockRecord): Promise<void>;
   withdraw(name: string): Promise<void>;
   /** Resolves when all other gateways have acknowledged the lock. Rejects with 1205 on timeout. */
-  untilHeeded(name: string, untilMs: number, keepWaiting: () => void): Promise<void>;
+  untilAcknowledged(name: string, untilMs: number, keepWaiting: () => void): Promise<void>;
   /** Returns the addresses of gateways that are too old to enforce locks. */
-  heedless(): Promise<readonly string[]>;
+  outdatedGateways(): Promise<readonly string[]>;
   readonly gatewayId: string;
   /** Registers a callback for when the other gateways stop enforcing this gateway's locks. */
   onLost(lost: () => boolean): void;
@@ -91,39 +91,38 @@ export class LockKeeper {
   }
 
   /** Acquires a lock. Rejects with 1205 on timeout. `lost` is called if the lock expires before it is released. */
-  async take(wish: LockRequest, patience: LockWaitOptions, lost: () => void): Promise<SessionLock> {
+  async take(request: LockRequest, wait: LockWaitOptions, lost: () => void): Promise<SessionLock> {
     const { clock, timers } = this.#options;
-    const deadlineMs = clock.monotonicMs() + patience.timeoutMs;
+    const deadlineMs = clock.monotonicMs() + wait.timeoutMs;
     for (let holdMs = FIRST_HOLD_MS; ; holdMs = Math.min(2 * holdMs, MAX_HOLD_MS)) {
-      const untilMs = wish.server === undefined ? Math.min(deadlineMs, clock.monotonicMs() + holdMs) : deadlineMs;
+      const untilMs = request.server === undefined ? Math.min(deadlineMs, clock.monotonicMs() + holdMs) : deadlineMs;
       try {
-        return await this.#takeBy(untilMs, wish, patience, lost);
+        return await this.#takeBy(untilMs, request, wait, lost);
       } catch (error) {
-        const isLate = error instanceof SqlError && error.errno === sqlErrors.lockWaitTimeout().errno;
-        if (!isLate || clock.monotonicMs() >= deadlineMs) throw error;
+        if (!isLockTimeout(error) || clock.monotonicMs() >= deadlineMs) throw error;
         await pause(timers, Math.min(holdMs, deadlineMs - clock.monotonicMs()));
       }
     }
   }
 
-  async #takeBy(untilMs: number, wish: LockRequest, patience: LockWaitOptions, lost: () => void): Promise<SessionLock> {
+  async #takeBy(untilMs: number, request: LockRequest, wait: LockWaitOptions, lost: () => void): Promise<SessionLock> {
     const { others } = this.#options;
     const name = `${others?.gatewayId ?? ''}:${++this.#count}`;
-    const lock: LockRecord = { name, ...wish };
+    const lock: LockRecord = { name, ...request };
     const claim = claimAll(this.#options, lock);
     const release = async (): Promise<void> => {
       this.#kept.delete(kept);
       claim.release();
       await others?.withdraw(name);
     };
-    const tables = new Set([...(wish.read ?? []), ...(wish.write ?? [])]);
-    const kept: SessionLock = { name, tables, heedless: (await others?.heedless()) ?? [], release };
+    const tables = new Set([...(request.read ?? []), ...(request.write ?? [])]);
+    const kept: SessionLock = { name, tables, outdatedGateways: (await others?.outdatedGateways()) ?? [], release };
     this.#kept.set(kept, lost);
     try {
       await others?.announce(lock);
-      await this.#untilGranted(claim, untilMs, patience);
-      await others?.untilHeeded(name, untilMs, () => patience.checkInterrupted());
-      if (tables.size > 0) await this.#untilXaEnds(wish, untilMs, patience);
+      await this.#untilGranted(claim, untilMs, wait);
+      await others?.untilAcknowledged(name, untilMs, () => wait.checkInterrupted());
+      if (tables.size > 0) await this.#untilXaEnds(request, untilMs, wait);
       return kept;
     } catch (error) {
       await release();
@@ -131,21 +130,21 @@ export class LockKeeper {
     }
   }
 
-  #untilXaEnds({ read = [], write = [] }: LockRequest, untilMs: number, patience: LockWaitOptions): Promise<void> {
+  #untilXaEnds({ read = [], write = [] }: LockRequest, untilMs: number, wait: LockWaitOptions): Promise<void> {
     const conflicts = ({ id, mode }: HeldTable): boolean =>
       write.includes(id) || (mode === 'write' && read.includes(id));
     return this.#options.untilXaEnds(conflicts, () => {
-      patience.checkInterrupted();
+      wait.checkInterrupted();
       if (this.#options.clock.monotonicMs() >= untilMs) throw sqlErrors.lockWaitTimeout();
     });
   }
 
-  async #untilGranted(claim: ExclusiveClaim, untilMs: number, patience: LockWaitOptions): Promise<void> {
+  async #untilGranted(claim: ExclusiveClaim, untilMs: number, wait: LockWaitOptions): Promise<void> {
     const { clock, timers } = this.#options;
-    for (let lookMs = FIRST_LOOK_MS; !claim.isGranted; lookMs = Math.min(2 * lookMs, MAX_LOOK_MS)) {
-      patience.checkInterrupted();
+    for (let pollMs = FIRST_POLL_MS; !claim.isGranted; pollMs = Math.min(2 * pollMs, MAX_POLL_MS)) {
+      wait.checkInterrupted();
       if (clock.monotonicMs() >= untilMs) throw sqlErrors.lockWaitTimeout();
-      await pause(timers, lookMs);
+      await pause(timers, pollMs);
     }
   }
 }

@@ -19,6 +19,7 @@ import {
 } from '../../../base/index.ts';
 import type { Reader, Storage, Transaction } from '../../../tikv-lite/index.ts';
 import { encodeCounter, parseCounter } from './id-allocator.ts';
+import { encodeRecord, readRecord } from './json-records.ts';
 import { type GatewayRecord, readSchemaRecords } from './schema-records.ts';
 
 export const featureRecordKey: Key = keyOf('mshoal:gateway-features');
@@ -31,18 +32,13 @@ export interface FeatureRecord {
   readonly lastServerId: number;
 }
 
-async function storedRecord(reader: Reader): Promise<FeatureRecord | undefined> {
-  const value = await reader.get(featureRecordKey);
-  return value && (JSON.parse(Buffer.from(value).toString()) as FeatureRecord);
-}
-
 export async function readStoredVersion(reader: Reader): Promise<number> {
-  return (await storedRecord(reader))?.version ?? BASELINE_FEATURE_VERSION;
+  return (await readRecord<FeatureRecord>(reader, featureRecordKey))?.version ?? BASELINE_FEATURE_VERSION;
 }
 
 /** Throws ConfigError if the cluster is newer than this release. */
 export async function readFeatureRecord(reader: Reader): Promise<FeatureRecord> {
-  const record = await storedRecord(reader);
+  const record = await readRecord<FeatureRecord>(reader, featureRecordKey);
   refuseNewerCluster(record?.version);
   if (record !== undefined) return record;
   const lastServerId = Number(parseCounter(await reader.get(serverIdCounterKey)));
@@ -51,7 +47,7 @@ export async function readFeatureRecord(reader: Reader): Promise<FeatureRecord> 
 
 export function putFeatureRecord(transaction: Transaction, record: FeatureRecord): void {
   if (record.version > BASELINE_FEATURE_VERSION) {
-    transaction.put(featureRecordKey, Buffer.from(JSON.stringify(record)));
+    transaction.put(featureRecordKey, encodeRecord(record));
     transaction.put(serverIdCounterKey, Buffer.from(REFUSAL));
   } else transaction.put(serverIdCounterKey, encodeCounter(BigInt(record.lastServerId)));
 }

@@ -35,10 +35,6 @@ function answerKey(id: string): Key {
   return keyOf(`${ANSWER_PREFIX}${id}`);
 }
 
-export function decodeQuestion(value: Uint8Array): Question {
-  return JSON.parse(Buffer.from(value).toString()) as Question;
-}
-
 /** Deletes the requests from and to a removed gateway, and the responses addressed to it. */
 export async function deleteGatewayRpcs(
   transaction: Transaction,

@@ -7,13 +7,14 @@
 
 import { type Key, keyOf, prefixRange, reportIfBug, type TableId } from '../../../base/index.ts';
 import { type TableInfo, tableRange } from '../../../engine/index.ts';
-import type { Reader, Storage, Transaction } from '../../../tikv-lite/index.ts';
+import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
 import { destroyAtOnce, recordDiscarded } from './discarded-ranges.ts';
 import type { IdAllocator } from './id-allocator.ts';
 import { isSameLease, type JobLease, type JobLeases } from './job-lease.ts';
+import { decodeRecord, encodeRecord, readRecord } from './json-records.ts';
 import { autoIncrementKey, rowIdKey } from './meta-keys.ts';
 import { inTransaction } from './metadata-transaction.ts';
-import { scanAll } from './range-scans.ts';
+import { scanLatest } from './range-scans.ts';
 import { SchemaLeaseError } from './registration.ts';
 
 const PREFIX = 'mshoal:hidden-table:';
@@ -30,15 +31,6 @@ interface Home {
 
 function recordKey(id: TableId): Key {
   return keyOf(`${PREFIX}${id}`);
-}
-
-function decode(value: Uint8Array): HiddenRecord {
-  return JSON.parse(Buffer.from(value).toString()) as HiddenRecord;
-}
-
-async function readRecord(reader: Reader, id: TableId): Promise<HiddenRecord | undefined> {
-  const value = await reader.get(recordKey(id));
-  return value && decode(value);
 }
 
 export class HiddenTables {
@@ -66,7 +58,7 @@ export class HiddenTables {
         this.#acquire(transaction, table, undefined),
       );
       return await fill(async (transaction) => {
-        if (lease === undefined || !isSameLease(await readRecord(transaction, id), lease))
+        if (lease === undefined || !isSameLease(await readRecord<HiddenRecord>(transaction, recordKey(id)), lease))
           throw new SchemaLeaseError('schema-changed', 'another gateway has discarded the rows of the new table');
         transaction.delete(recordKey(id));
         mayBePublished = true;
@@ -80,9 +72,8 @@ export class HiddenTables {
 
   /** Deletes the rows of the tables that no running statement is filling. */
   async collect(): Promise<void> {
-    const { storage } = this.#home;
-    for (const { value } of await scanAll(storage.snapshot(await storage.currentTs()), prefixRange(keyOf(PREFIX)))) {
-      const { id } = decode(value);
+    for (const { value } of await scanLatest(this.#home.storage, prefixRange(keyOf(PREFIX)))) {
+      const { id } = decodeRecord<HiddenRecord>(value);
       if (!this.#filling.has(id)) await this.#reclaim(id);
     }
   }
@@ -94,14 +85,14 @@ export class HiddenTables {
   ): Promise<HiddenRecord | undefined> {
     const lease = await this.#home.leases.acquire(transaction, found);
     const record = lease && { id, databaseId, ...lease };
-    if (record !== undefined) transaction.put(recordKey(id), Buffer.from(JSON.stringify(record)));
+    if (record !== undefined) transaction.put(recordKey(id), encodeRecord(record));
     return record;
   }
 
   /** Does nothing if the table was published. Writing the record also settles a commit whose outcome is unknown. */
   async #reclaim(id: TableId): Promise<void> {
     const record = await inTransaction(this.#home.storage, async (transaction) => {
-      const found = await readRecord(transaction, id);
+      const found = await readRecord<HiddenRecord>(transaction, recordKey(id));
       return found && this.#acquire(transaction, found, found);
     });
     if (record !== undefined) await this.#delete(record);

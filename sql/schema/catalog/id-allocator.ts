@@ -17,7 +17,7 @@ import type { Datum, TableInfo } from '../../../engine/index.ts';
 import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
 import { autoIncrementKey, openCounterKey } from './meta-keys.ts';
 import { inTransaction } from './metadata-transaction.ts';
-import type { IdInterval, PeerRanges, RangeOwner } from './peer-ranges.ts';
+import type { IdInterval, PeerRanges } from './peer-ranges.ts';
 
 /** The table option that selects ids in insert order if it is 1. */
 export const AUTO_ID_CACHE = 'auto_id_cache';
@@ -94,7 +94,7 @@ export interface OpenCounter {
   readonly last: bigint;
 }
 
-export class IdAllocator implements StatementIds, RangeOwner {
+export class IdAllocator implements StatementIds {
   readonly #storage: Storage;
   readonly #ranges = new Map<Key, Range>();
   readonly #peers: PeerRanges | undefined;
@@ -125,12 +125,7 @@ export class IdAllocator implements StatementIds, RangeOwner {
    * Returns the next id of a series, synchronously while the reserved range lasts. Ids start at 1. Once the column's
    * maximum is reached, that value is returned repeatedly.
    */
-  allocate(key: Key, series?: IdSeries): ValueOrPromise<bigint> {
-    return this.#allocate(key, series ?? EVERY_ID, series !== undefined);
-  }
-
-  /** `isSeen` means that the ids are visible to users, who would notice a gap after a crash. */
-  #allocate(key: Key, series: IdSeries, isSeen: boolean): ValueOrPromise<bigint> {
+  allocate(key: Key, series = EVERY_ID): ValueOrPromise<bigint> {
     const range = this.#rangeOf(key);
     const id = nextOf(series, range.next);
     if (id <= range.last) {
@@ -140,7 +135,9 @@ export class IdAllocator implements StatementIds, RangeOwner {
     }
     const needed = id - range.last;
     const ahead = range.step > needed ? range.step : needed;
-    return this.#reserve(key, range, { behind: 0n, ahead, isSeen }).then(() => this.#allocate(key, series, isSeen));
+    return this.#reserve(key, range, { behind: 0n, ahead, isSeen: series !== EVERY_ID }).then(() =>
+      this.allocate(key, series),
+    );
   }
 
   /**

@@ -41,14 +41,10 @@ export async function readSessionKinds(reader: Reader): Promise<ReadonlyMap<numb
 }
 
 /** Sessions with the same settings share the object. */
-export class SessionKind {
+export interface SessionKind {
   readonly settings: SessionSettings;
   /** 0 until a number is assigned. Until then, each transaction writes the settings in a binlog metadata record. */
-  number = 0;
-
-  constructor(settings: SessionSettings) {
-    this.settings = settings;
-  }
+  number: number;
 }
 
 /** The number of combinations that are cached. */
@@ -69,9 +65,9 @@ export class SessionKinds {
     const name = JSON.stringify(settings);
     let kind = this.#known.get(name);
     if (kind === undefined) {
-      kind = new SessionKind(settings);
+      kind = { settings, number: 0 };
       this.#known.set(name, kind);
-      this.#number(kind, name);
+      this.#numbering = this.#numbering.then(this.#number.bind(this, kind, name)).catch(reportIfBug);
     }
     return kind;
   }
@@ -85,18 +81,14 @@ export class SessionKinds {
    * Assigns a number in the background. If that fails or the numbers are exhausted, transactions keep writing the full
    * settings.
    */
-  #number(kind: SessionKind, name: string): void {
-    const numbered = async (): Promise<void> => {
-      let number = 0;
-      await inTransaction(this.#storage, async (transaction) => {
-        const taken = await readSessionKinds(transaction);
-        const same = [...taken].find(([, settings]) => JSON.stringify(settings) === name);
-        number = same?.[0] ?? taken.size + 1;
-        if (same !== undefined || number > MAX_SESSION_KIND) return;
-        transaction.put(kindKey(number), Buffer.from(name));
-      });
-      if (number <= MAX_SESSION_KIND) kind.number = number;
-    };
-    this.#numbering = this.#numbering.then(numbered).catch(reportIfBug);
+  async #number(kind: SessionKind, name: string): Promise<void> {
+    const assigned = await inTransaction(this.#storage, async (transaction) => {
+      const taken = await readSessionKinds(transaction);
+      const same = [...taken].find(([, settings]) => JSON.stringify(settings) === name);
+      const number = same?.[0] ?? taken.size + 1;
+      if (same === undefined && number <= MAX_SESSION_KIND) transaction.put(kindKey(number), Buffer.from(name));
+      return number;
+    });
+    if (assigned <= MAX_SESSION_KIND) kind.number = assigned;
   }
 }

@@ -2,7 +2,8 @@
 
 import type { KeyRange } from '../../../base/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
-import { type DdlJob, decodeJob, encodeJob, hasEnded } from './ddl-job.ts';
+import { type DdlJob, decodeJob, hasEnded } from './ddl-job.ts';
+import { encodeRecord, readRecord } from './json-records.ts';
 import { endedJobKey, endedJobs, runningJobKey, runningJobs } from './meta-keys.ts';
 import { inTransaction } from './metadata-transaction.ts';
 import { scanLatest } from './range-scans.ts';
@@ -24,14 +25,13 @@ async function read(storage: Storage, range: KeyRange, reverse: boolean): Promis
 /** Asks the job's owner to roll it back. Returns TiDB's result string: 'successful' or an error message. */
 export function cancelJob(storage: Storage, id: number): Promise<string> {
   return inTransaction(storage, async (transaction) => {
-    const stored = await transaction.get(runningJobKey(id));
-    const job = stored && decodeJob(stored);
+    const job = await readRecord<DdlJob>(transaction, runningJobKey(id));
     if (job === undefined || hasEnded(job)) {
       return (await transaction.get(endedJobKey(id))) === undefined
         ? `error: [ddl:8224]DDL Job:${id} not found`
         : `error: [ddl:8225]This job:${id} is finished, so can't be cancelled`;
     }
-    transaction.put(runningJobKey(id), encodeJob({ ...job, state: 'cancelling' }));
+    transaction.put(runningJobKey(id), encodeRecord<DdlJob>({ ...job, state: 'cancelling' }));
     return 'successful';
   });
 }

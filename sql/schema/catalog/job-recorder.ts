@@ -3,11 +3,13 @@
  * change, the job is already finished when the record first appears.
  */
 
-import { type DatabaseInfo, sqlErrors, type TableInfo } from '../../../engine/index.ts';
+import { sqlErrors } from '../../../engine/index.ts';
 import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
 import type { TextNote } from './binlog-records.ts';
-import { type DdlJob, decodeJob, encodeJob, hasEnded, type JobState, type LoggedForm } from './ddl-job.ts';
+import { allTables, type CatalogSnapshot } from './catalog-snapshot.ts';
+import { type DdlJob, hasEnded, type JobState, type LoggedForm } from './ddl-job.ts';
 import { isSameLease } from './job-lease.ts';
+import { encodeRecord, readRecord } from './json-records.ts';
 import { endedJobKey, runningJobKey } from './meta-keys.ts';
 import { inTransaction } from './metadata-transaction.ts';
 import { beginStep, finishStep } from './replica-progress.ts';
@@ -22,16 +24,12 @@ export type Statement = Pick<
 /** The fields of a job that a schema change or a progress report updates. */
 export type JobProgress = Partial<Pick<DdlJob, 'state' | 'schemaState' | 'rowCount' | 'error' | 'work'>>;
 
-/** A change of the schema that is about to commit. */
-export interface PendingChange {
+/** A change of the schema that is about to commit. `SchemaEdit` describes the members. */
+interface PendingChange {
   readonly transaction: Transaction;
-  readonly versionBefore: number;
-  readonly version: number;
-  readonly nowMs: number;
+  readonly snapshot: CatalogSnapshot;
   readonly touched: TouchedSchema;
-  /** Looks up a database as it will be after the change. `table` does the same for tables. */
-  database(id: number): DatabaseInfo | undefined;
-  table(id: number): TableInfo | undefined;
+  databases(): CatalogSnapshot['databases'];
   allocateId(): number;
 }
 
@@ -106,15 +104,15 @@ export class JobRecorder {
    * Writes the job record in the transaction of a schema change and returns the job id. It may be repeated until
    * `committed` is called. Throws 8214 if the job was cancelled.
    */
-  async write(change: PendingChange): Promise<number> {
-    const { transaction, version, versionBefore, nowMs } = change;
+  async write(schema: PendingChange, version: number, nowMs: number): Promise<number> {
+    const { transaction, snapshot } = schema;
     const known = this.#job;
     const state = this.#progress.state ?? 'synced';
     if (known !== undefined && !hasEnded(known)) await checkOwner(transaction, known, state);
-    const id = known?.id ?? this.#ownId ?? change.allocateId();
+    const id = known?.id ?? this.#ownId ?? schema.allocateId();
     const { work, ...progress } = this.#progress;
     const job: DdlJob = {
-      ...(known ?? { ...this.#statement, id, ...subjectOf(change), versionBefore, rowCount: 0 }),
+      ...(known ?? { ...this.#statement, id, ...subjectOf(schema), versionBefore: snapshot.version, rowCount: 0 }),
       ...progress,
       logged: this.#logged,
       state,
@@ -169,8 +167,7 @@ async function moveReplica(transaction: Transaction, job: DdlJob, before: DdlJob
 }
 
 async function checkOwner(transaction: Transaction, job: DdlJob, next: JobState): Promise<void> {
-  const stored = await transaction.get(runningJobKey(job.id));
-  const current = stored && decodeJob(stored);
+  const current = await readRecord<DdlJob>(transaction, runningJobKey(job.id));
   if (current === undefined || !isSameLease(current, job))
     throw new JobLost(`job ${job.id} is no longer owned by this server`);
   const goesBack = next === 'rollingback' || next === 'rollback done' || next === 'cancelled';
@@ -183,20 +180,22 @@ export function putJob(transaction: Transaction, job: DdlJob, before: DdlJob | u
   if (before !== undefined && hasEnded(before) !== hasEnded(job)) {
     transaction.delete(hasEnded(before) ? endedJobKey(job.id) : runningJobKey(job.id));
   }
-  transaction.put(key, encodeJob(job));
+  transaction.put(key, encodeRecord(job));
 }
 
 /** Returns the object that the job changes: its database, or else its first table. A renamed table has its new name. */
-function subjectOf(change: PendingChange): Pick<DdlJob, 'databaseId' | 'database' | 'tableId' | 'table'> {
-  const { databases, tables } = change.touched;
+function subjectOf(schema: PendingChange): Pick<DdlJob, 'databaseId' | 'database' | 'tableId' | 'table'> {
+  const { databases, tables } = schema.touched;
+  const databasesAfter = new Map([...schema.databases().values()].map(({ info }) => [info.id as number, info]));
   const [databaseId = 0] = databases.keys();
   if (databases.size > 0) {
-    const database = change.database(databaseId) ?? databases.get(databaseId);
+    const database = databasesAfter.get(databaseId) ?? databases.get(databaseId);
     return { databaseId, database: database?.name ?? '', tableId: 0, table: '' };
   }
   const ids = [...tables.keys()];
-  const tableId = ids.find((id) => change.table(id) !== undefined) ?? ids[0] ?? 0;
-  const table = change.table(tableId) ?? tables.get(tableId)?.before;
-  const owner = table === undefined ? undefined : change.database(table.databaseId);
+  const remaining = allTables(schema.databases()).filter(({ id }) => tables.has(id));
+  const tableId = ids.find((id) => remaining.some((table) => table.id === id)) ?? ids[0] ?? 0;
+  const table = remaining.find(({ id }) => id === tableId) ?? tables.get(tableId)?.before;
+  const owner = table === undefined ? undefined : databasesAfter.get(table.databaseId);
   return { databaseId: table?.databaseId ?? 0, database: owner?.name ?? '', tableId, table: table?.name ?? '' };
 }

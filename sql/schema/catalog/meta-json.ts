@@ -20,6 +20,7 @@ import {
   type ViewInfo,
 } from '../../../engine/index.ts';
 import { datumFromText, datumToText } from './datum-text.ts';
+import { decodeRecord, encodeRecord } from './json-records.ts';
 import {
   decodePartitioning,
   encodePartitioning,
@@ -103,27 +104,27 @@ interface TableJson {
     readonly createTime: number;
     readonly options: Readonly<Record<string, string>>;
     /** The ids of the hidden columns of functional indexes. A column that is only `hidden` is an INVISIBLE column. */
-    readonly expressions?: readonly number[];
+    readonly expressions?: readonly number[] | undefined;
     /** By column id: the types of the elements of multi-valued indexes. */
-    readonly elements?: Readonly<Record<string, TypeJson>>;
+    readonly elements?: Readonly<Record<string, TypeJson>> | undefined;
     /** By column id: the declared types of columns that are stored as bytes. */
-    readonly declaredTypes?: Readonly<Record<string, string>>;
+    readonly declaredTypes?: Readonly<Record<string, string>> | undefined;
     /** By column id: the reference systems of spatial columns. */
-    readonly srids?: Readonly<Record<string, number>>;
+    readonly srids?: Readonly<Record<string, number>> | undefined;
     /** The ids of the columns with an explicit collation. */
-    readonly collated?: readonly number[];
+    readonly collated?: readonly number[] | undefined;
     /** The ids of the indexes that were created implicitly for foreign keys. */
-    readonly implied?: readonly number[];
+    readonly implied?: readonly number[] | undefined;
     /** The ids of the FULLTEXT indexes that have stored entries. */
-    readonly words?: readonly number[];
+    readonly words?: readonly number[] | undefined;
     /** The ids of the FULLTEXT indexes that use the ngram parser. */
-    readonly ngrams?: readonly number[];
+    readonly ngrams?: readonly number[] | undefined;
     /** The ids of the FULLTEXT indexes that have entries for stopwords. */
-    readonly stopwords?: readonly number[];
+    readonly stopwords?: readonly number[] | undefined;
     /** By index id: the entry formats of the SPATIAL indexes that have entries. */
-    readonly spatial?: Readonly<Record<string, number>>;
+    readonly spatial?: Readonly<Record<string, number>> | undefined;
     /** Ids of the indexes whose definitions say USING BTREE. */
-    readonly btree?: readonly number[];
+    readonly btree?: readonly number[] | undefined;
     readonly filledFrom?: number;
     /** Defaults to the table's id. */
     readonly identity?: number;
@@ -146,14 +147,6 @@ function stateOf(number: number): SchemaState {
   return states[number] ?? 'none';
 }
 
-function toBytes(json: unknown): Buffer {
-  return Buffer.from(JSON.stringify(json), 'utf8');
-}
-
-function fromBytes(bytes: Uint8Array): unknown {
-  return JSON.parse(Buffer.from(bytes).toString('utf8'));
-}
-
 export function encodeDatabase(info: DatabaseInfo): Buffer {
   const json: DatabaseJson = {
     id: info.id,
@@ -165,11 +158,11 @@ export function encodeDatabase(info: DatabaseInfo): Buffer {
       ? {}
       : { policy_ref_info: { id: info.placement.id, name: nameJson(info.placement.name) } }),
   };
-  return toBytes(json);
+  return encodeRecord(json);
 }
 
 export function decodeDatabase(bytes: Uint8Array): DatabaseInfo {
-  const json = fromBytes(bytes) as DatabaseJson;
+  const json = decodeRecord<DatabaseJson>(bytes);
   const policy = json.policy_ref_info;
   return {
     id: json.id as DatabaseId,
@@ -182,26 +175,25 @@ export function decodeDatabase(bytes: Uint8Array): DatabaseInfo {
 
 /* ------------------------------------------------------------------ tables */
 
+/** Returns the ids of the matching items. Without any, it returns undefined, so that JSON omits the field. */
+function idsOf<T extends ColumnInfo | IndexInfo>(
+  items: readonly T[],
+  matches: (item: T) => boolean | undefined,
+): number[] | undefined {
+  const ids = items.filter(matches).map(({ id }) => id);
+  return ids.length > 0 ? ids : undefined;
+}
+
+/** Like `idsOf`, for the defined values of an attribute. */
+function byId<T extends ColumnInfo | IndexInfo, V>(
+  items: readonly T[],
+  attribute: (item: T) => V | undefined,
+): Record<string, V> | undefined {
+  const entries = items.map((item) => [item.id, attribute(item)]).filter(([, value]) => value !== undefined);
+  return entries.length > 0 ? Object.fromEntries(entries) : undefined;
+}
+
 export function encodeTable(info: TableInfo): Buffer {
-  const implied = info.indexes.filter((index) => index.implied === true).map(({ id }) => id);
-  const btree = info.indexes.filter((index) => index.namesBtree === true).map(({ id }) => id);
-  const words = info.indexes.filter((index) => index.hasWords === true).map(({ id }) => id);
-  const stopwords = info.indexes.filter((index) => index.hasStopwords === true).map(({ id }) => id);
-  const ngrams = info.indexes.filter((index) => index.parser === 'ngram').map(({ id }) => id);
-  const spatial = info.indexes.flatMap(({ id, spatialFormat }) =>
-    spatialFormat === undefined ? [] : [[id, spatialFormat] as const],
-  );
-  const declared = info.columns.flatMap(({ id, declaredType }) =>
-    declaredType === undefined ? [] : [[id, declaredType] as const],
-  );
-  const srids = info.columns.flatMap(({ id, type }) =>
-    type.geometry?.srid === undefined ? [] : [[id, type.geometry.srid] as const],
-  );
-  const elements = info.columns.flatMap(({ id, elementType }) =>
-    elementType === undefined ? [] : [[id, encodeType(elementType)] as const],
-  );
-  const collated = info.columns.filter((column) => column.namesCollation === true).map(({ id }) => id);
-  const expressions = info.columns.filter((column) => column.isIndexExpression === true).map(({ id }) => id);
   const json: TableJson = {
     id: info.id,
     name: nameJson(info.name),
@@ -227,28 +219,28 @@ export function encodeTable(info: TableInfo): Buffer {
     shoal: {
       createTime: info.createTime,
       options: info.options,
-      ...(implied.length > 0 ? { implied } : {}),
-      ...(btree.length > 0 ? { btree } : {}),
-      ...(words.length > 0 ? { words } : {}),
-      ...(stopwords.length > 0 ? { stopwords } : {}),
-      ...(ngrams.length > 0 ? { ngrams } : {}),
-      ...(spatial.length > 0 ? { spatial: Object.fromEntries(spatial) } : {}),
-      ...(expressions.length > 0 ? { expressions } : {}),
-      ...(elements.length > 0 ? { elements: Object.fromEntries(elements) } : {}),
-      ...(declared.length > 0 ? { declaredTypes: Object.fromEntries(declared) } : {}),
-      ...(srids.length > 0 ? { srids: Object.fromEntries(srids) } : {}),
-      ...(collated.length > 0 ? { collated } : {}),
+      implied: idsOf(info.indexes, (index) => index.implied),
+      btree: idsOf(info.indexes, (index) => index.namesBtree),
+      words: idsOf(info.indexes, (index) => index.hasWords),
+      stopwords: idsOf(info.indexes, (index) => index.hasStopwords),
+      ngrams: idsOf(info.indexes, (index) => index.parser === 'ngram'),
+      spatial: byId(info.indexes, (index) => index.spatialFormat),
+      expressions: idsOf(info.columns, (column) => column.isIndexExpression),
+      elements: byId(info.columns, ({ elementType }) => elementType && encodeType(elementType)),
+      declaredTypes: byId(info.columns, (column) => column.declaredType),
+      srids: byId(info.columns, ({ type }) => type.geometry?.srid),
+      collated: idsOf(info.columns, (column) => column.namesCollation),
       ...(info.filledFrom === undefined ? {} : { filledFrom: info.filledFrom }),
       ...(identityOf(info) === info.id ? {} : { identity: identityOf(info) }),
       ...(info.job === undefined ? {} : { job: info.job }),
       ...(info.notesId === undefined ? {} : { notesId: info.notesId }),
     },
   };
-  return toBytes(json);
+  return encodeRecord(json);
 }
 
 export function decodeTable(databaseId: DatabaseId, bytes: Uint8Array): TableInfo {
-  const json = fromBytes(bytes) as TableJson;
+  const json = decodeRecord<TableJson>(bytes);
   return {
     id: json.id as TableId,
     ...(json.shoal.identity === undefined ? {} : { identity: json.shoal.identity as TableId }),

@@ -168,21 +168,18 @@ const DATABASE_HASH = `${META_PREFIX}DB:`;
 
 /** Decodes the key of a database, a table or a finished job. Returns undefined for any other key. */
 export function definitionOf(key: Key): SchemaKey | undefined {
-  if (key.startsWith(DATABASES)) return { kind: 'database', id: numberBehind('DB:', fieldAt(key, DATABASES.length)) };
-  if (key.startsWith(ENDED_JOBS)) return { kind: 'job', id: Number(fieldAt(key, ENDED_JOBS.length)) };
+  if (key.startsWith(DATABASES))
+    return { kind: 'database', id: numberAfter('DB:', decodeBytes(key, DATABASES.length).value) };
+  if (key.startsWith(ENDED_JOBS)) return { kind: 'job', id: Number(decodeBytes(key, ENDED_JOBS.length).value) };
   if (!key.startsWith(DATABASE_HASH)) return undefined;
   const { value: name, end } = decodeBytes(key, META_PREFIX.length);
   if (!key.startsWith(HASH_DATA, end)) return undefined;
-  const field = fieldAt(key, end + HASH_DATA.length);
+  const field = decodeBytes(key, end + HASH_DATA.length).value;
   if (!field.startsWith('Table:')) return undefined;
-  return { kind: 'table', databaseId: numberBehind('DB:', name), id: numberBehind('Table:', field) };
+  return { kind: 'table', databaseId: numberAfter('DB:', name), id: numberAfter('Table:', field) };
 }
 
-function fieldAt(key: Key, at: number): string {
-  return decodeBytes(key, at).value;
-}
-
-function numberBehind(prefix: string, text: string): number {
+function numberAfter(prefix: string, text: string): number {
   return Number(text.slice(prefix.length));
 }
 

@@ -13,14 +13,14 @@
  * It waits until no open transaction has written under an older version.
  */
 
-import { type Clock, GcFriendlyMap, type Timers } from '../../../base/index.ts';
+import { type Clock, type Env, GcFriendlyMap, type Timers } from '../../../base/index.ts';
 import { SqlError, sqlErrors } from '../../../engine/index.ts';
 import type { LockWaitOptions } from './server-locks.ts';
 
 /** The maximum timer delay. lock_wait_timeout can be as long as a year. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
 /** How often a waiter checks whether it was killed. */
-const LOOK_MS = 100;
+const POLL_MS = 100;
 /** The initial and maximum time for which waiting DDL blocks new lock requests in one attempt. */
 const FIRST_HOLD_MS = 50;
 const MAX_HOLD_MS = 400;
@@ -81,12 +81,12 @@ function hasWriters({ holders, readers }: TableLock): boolean {
   return holders.size > readers.size;
 }
 
-function isTimeout(error: unknown): boolean {
+export function isLockTimeout(error: unknown): boolean {
   return error instanceof SqlError && error.errno === sqlErrors.lockWaitTimeout().errno;
 }
 
 /** A wait for a set of transactions to end. */
-interface Departure {
+interface TransactionWait {
   readonly awaited: Set<object>;
   readonly done: () => void;
 }
@@ -99,18 +99,16 @@ export interface MetadataLocksOptions {
 }
 
 export class MetadataLocks {
-  readonly #timers: Timers;
+  readonly #options: MetadataLocksOptions;
   readonly #clock: Clock;
-  readonly #version: () => number;
-  readonly #departures = new Set<Departure>();
+  readonly #transactionWaits = new Set<TransactionWait>();
   readonly #tables = new Map<number, TableLock>();
   readonly #held = new GcFriendlyMap<object, number[]>();
   #lockedForWriting = 0;
 
-  constructor({ clock, timers, version }: MetadataLocksOptions) {
-    this.#timers = timers;
-    this.#clock = clock;
-    this.#version = version;
+  constructor(options: MetadataLocksOptions) {
+    this.#options = options;
+    this.#clock = options.clock;
   }
 
   /** Returns the owners of the table's shared locks, that is, the open transactions that have written it. */
@@ -128,7 +126,7 @@ export class MetadataLocks {
    * For each table that an open transaction wrote under an outdated schema version, returns the oldest such version.
    */
   olderWrites(): Readonly<Record<string, number>> {
-    const newest = this.#version();
+    const newest = this.#options.version();
     const older: Record<string, number> = {};
     for (const [tableId, { holders }] of this.#tables) {
       for (const since of holders.values()) {
@@ -162,7 +160,7 @@ export class MetadataLocks {
       else if (isHeld) lock.readers.delete(owner);
       return undefined;
     }
-    return this.#wait(lock.heldBack, timeoutMs(), checkInterrupted).then(() =>
+    return waitInQueue(this.#options, lock.heldBack, timeoutMs(), checkInterrupted).then(() =>
       this.lockShared(tableId, owner, timeoutMs, checkInterrupted, mode),
     );
   }
@@ -191,7 +189,7 @@ export class MetadataLocks {
       if (since !== undefined && holders?.delete(owner) === true) holders.set(next, since);
       if (readers?.delete(owner) === true) readers.add(next);
     }
-    for (const { awaited } of this.#departures) if (awaited.delete(owner)) awaited.add(next);
+    for (const { awaited } of this.#transactionWaits) if (awaited.delete(owner)) awaited.add(next);
   }
 
   /** Releases all shared locks of `owner` when its transaction ends. It is idempotent. */
@@ -206,8 +204,8 @@ export class MetadataLocks {
       lock.readers.delete(owner);
       this.#advance(tableId, lock);
     }
-    for (const departure of this.#departures) {
-      if (departure.awaited.delete(owner) && departure.awaited.size === 0) departure.done();
+    for (const wait of this.#transactionWaits) {
+      if (wait.awaited.delete(owner) && wait.awaited.size === 0) wait.done();
     }
   }
 
@@ -259,26 +257,26 @@ export class MetadataLocks {
 
   /** Returns whether none of the tables has a LOCK TABLES … WRITE lock other than `own`. */
   isReadable(tableIds: readonly number[], own: string | undefined): boolean {
-    return tableIds.every((tableId) => this.#lockInTheWay(tableId, own) === undefined);
+    return tableIds.every((tableId) => this.#blockingLock(tableId, own) === undefined);
   }
 
-  #lockInTheWay(tableId: number, own: string | undefined): TableLock | undefined {
+  #blockingLock(tableId: number, own: string | undefined): TableLock | undefined {
     const lock = this.#tables.get(tableId);
     for (const [name, mode] of lock?.locks ?? []) if (mode === 'write' && name !== own) return lock;
     return undefined;
   }
 
   /** Resolves when the tables are readable. Rejects with 1205 on timeout. */
-  async untilReadable(tableIds: readonly number[], own: string | undefined, patience: LockWaitOptions): Promise<void> {
-    const deadlineMs = this.#clock.monotonicMs() + patience.timeoutMs;
+  async untilReadable(tableIds: readonly number[], own: string | undefined, wait: LockWaitOptions): Promise<void> {
+    const deadlineMs = this.#clock.monotonicMs() + wait.timeoutMs;
     for (const tableId of tableIds) {
       for (;;) {
-        const lock = this.#lockInTheWay(tableId, own);
+        const lock = this.#blockingLock(tableId, own);
         if (lock === undefined) break;
-        patience.waitsFor('Waiting for table metadata lock');
+        wait.waitsFor('Waiting for table metadata lock');
         const leftMs = Math.max(0, deadlineMs - this.#clock.monotonicMs());
-        await this.#wait(lock.heldBack, leftMs, () => patience.checkInterrupted()).finally(() =>
-          patience.waitsFor(undefined),
+        await waitInQueue(this.#options, lock.heldBack, leftMs, () => wait.checkInterrupted()).finally(() =>
+          wait.waitsFor(undefined),
         );
       }
     }
@@ -320,15 +318,20 @@ export class MetadataLocks {
         lock.exclusive = true;
         return;
       }
-      const inTheWay = new Set(lock.holders.keys());
+      const blockers = new Set(lock.holders.keys());
       const leftMs = deadlineMs - this.#clock.monotonicMs();
       try {
         // While other DDL holds the lock, everything else is blocked anyway, so the wait needs no time slice.
-        await this.#wait(lock.waiting, lock.exclusive ? leftMs : Math.min(holdMs, leftMs), checkInterrupted);
+        await waitInQueue(
+          this.#options,
+          lock.waiting,
+          lock.exclusive ? leftMs : Math.min(holdMs, leftMs),
+          checkInterrupted,
+        );
       } catch (error) {
         this.#advance(tableId, lock);
-        if (!isTimeout(error) || this.#clock.monotonicMs() >= deadlineMs) throw error;
-        await this.#untilGone(inTheWay, deadlineMs, checkInterrupted);
+        if (!isLockTimeout(error) || this.#clock.monotonicMs() >= deadlineMs) throw error;
+        await this.#untilGone(blockers, deadlineMs, checkInterrupted);
       }
     }
   }
@@ -338,12 +341,12 @@ export class MetadataLocks {
     for (const owner of awaited) if (!this.#held.has(owner)) awaited.delete(owner);
     if (awaited.size === 0) return;
     const ended: (() => void)[] = [];
-    const departure: Departure = { awaited, done: () => ended[0]?.() };
-    this.#departures.add(departure);
+    const wait: TransactionWait = { awaited, done: () => ended[0]?.() };
+    this.#transactionWaits.add(wait);
     try {
-      await this.#wait(ended, Math.max(0, deadlineMs - this.#clock.monotonicMs()), checkInterrupted);
+      await waitInQueue(this.#options, ended, Math.max(0, deadlineMs - this.#clock.monotonicMs()), checkInterrupted);
     } finally {
-      this.#departures.delete(departure);
+      this.#transactionWaits.delete(wait);
     }
   }
 
@@ -370,7 +373,7 @@ export class MetadataLocks {
   }
 
   #grant(tableId: number, lock: TableLock, owner: object): void {
-    lock.holders.set(owner, this.#version());
+    lock.holders.set(owner, this.#options.version());
     const tables = this.#held.get(owner);
     if (tables === undefined) this.#held.set(owner, [tableId]);
     else tables.push(tableId);
@@ -392,29 +395,35 @@ export class MetadataLocks {
     if (lock.holders.size === 0 && lock.waiting.length === 0 && lock.heldBack.length === 0)
       this.#tables.delete(tableId);
   }
+}
 
-  #wait(queue: (() => void)[], timeoutMs: number, checkInterrupted?: () => void): Promise<void> {
-    const deadlineMs = this.#clock.monotonicMs() + timeoutMs;
-    const stepMs = checkInterrupted === undefined ? MAX_TIMER_MS : LOOK_MS;
-    return new Promise((resolve, reject) => {
-      const resume = (): void => {
-        timer.cancel();
-        resolve();
-      };
-      const look = (): void => {
-        const leftMs = deadlineMs - this.#clock.monotonicMs();
-        try {
-          checkInterrupted?.();
-          if (leftMs <= 0) throw sqlErrors.lockWaitTimeout();
-          timer = this.#timers.after(Math.min(leftMs, stepMs), look);
-        } catch (error) {
-          const at = queue.indexOf(resume);
-          if (at >= 0) queue.splice(at, 1);
-          reject(error);
-        }
-      };
-      let timer = this.#timers.after(Math.max(0, Math.min(timeoutMs, stepMs)), look);
-      queue.push(resume);
-    });
-  }
+/** Adds a callback to `queue`, and resolves when it is called. Rejects with 1205 on timeout. */
+export function waitInQueue(
+  { clock, timers }: Pick<Env, 'clock' | 'timers'>,
+  queue: (() => void)[],
+  timeoutMs: number,
+  checkInterrupted?: () => void,
+): Promise<void> {
+  const deadlineMs = clock.monotonicMs() + timeoutMs;
+  const stepMs = checkInterrupted === undefined ? MAX_TIMER_MS : POLL_MS;
+  return new Promise((resolve, reject) => {
+    const resume = (): void => {
+      timer.cancel();
+      resolve();
+    };
+    const poll = (): void => {
+      const leftMs = deadlineMs - clock.monotonicMs();
+      try {
+        checkInterrupted?.();
+        if (leftMs <= 0) throw sqlErrors.lockWaitTimeout();
+        timer = timers.after(Math.min(leftMs, stepMs), poll);
+      } catch (error) {
+        const at = queue.indexOf(resume);
+        if (at >= 0) queue.splice(at, 1);
+        reject(error);
+      }
+    };
+    let timer = timers.after(Math.max(0, Math.min(timeoutMs, stepMs)), poll);
+    queue.push(resume);
+  });
 }

@@ -69,13 +69,17 @@ export async function inTransaction<T>(
   return (await commitMetadata(storage, edit, options)).result;
 }
 
-/** `tell` writes the change's binlog metadata in the same transaction. Throws TransactionError. */
-export function changeKeys(storage: Storage, changes: readonly KeyChange[], tell?: TransactionWriter): Promise<void> {
+/** `writeLog` writes the change's binlog metadata in the same transaction. Throws TransactionError. */
+export function changeKeys(
+  storage: Storage,
+  changes: readonly KeyChange[],
+  writeLog?: TransactionWriter,
+): Promise<void> {
   return inTransaction(storage, (transaction) => {
     for (const { key, value } of changes) {
       if (value === undefined) transaction.delete(key);
       else transaction.put(key, value);
     }
-    return tell?.(transaction);
+    return writeLog?.(transaction);
   });
 }

@@ -20,11 +20,11 @@ export class RemoteLocks {
   }
 
   /** Returns the names of the locks that have been granted on this gateway. */
-  heeded(): readonly string[] {
+  granted(): readonly string[] {
     return [...this.#claims].filter(([, claim]) => claim.isGranted).map(([name]) => name);
   }
 
-  giveAllBack(): void {
+  releaseAll(): void {
     for (const name of [...this.#claims.keys()]) this.#giveBack(name);
   }
 

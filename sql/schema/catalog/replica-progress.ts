@@ -7,18 +7,14 @@ import { type Key, keyOf } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { Reader, Transaction } from '../../../tikv-lite/index.ts';
 import type { AppliedPosition, ReplicaProgress, ReplicatedStep } from '../../statement/replica-progress.ts';
+import { readRecord } from './json-records.ts';
 
 export function progressKey(channel: string): Key {
   return keyOf(`mshoal:replica:progress:${channel}`);
 }
 
-export function decodeProgress(value: Uint8Array): ReplicaProgress {
-  return JSON.parse(Buffer.from(value).toString()) as ReplicaProgress;
-}
-
-export async function readProgress(reader: Reader, channel: string): Promise<ReplicaProgress | undefined> {
-  const value = await reader.get(progressKey(channel));
-  return value && decodeProgress(value);
+export function readProgress(reader: Reader, channel: string): Promise<ReplicaProgress | undefined> {
+  return readRecord(reader, progressKey(channel));
 }
 
 export function putProgress(transaction: Transaction, channel: string, progress: ReplicaProgress): void {

@@ -10,8 +10,9 @@
 import { defined, type Key, NO_TS, reportIfBug, type TimerHandle, type Timers, type Ts } from '../../../base/index.ts';
 import type { DatabaseInfo, TableInfo } from '../../../engine/index.ts';
 import { MAX_REMOTE_VALUE_BYTES, type Reader, type Storage, type Transaction } from '../../../tikv-lite/index.ts';
-import type { CatalogDatabase, CatalogSnapshot } from './catalog-snapshot.ts';
+import { allTables, type CatalogDatabase, type CatalogSnapshot } from './catalog-snapshot.ts';
 import { encodeCounter, parseCounter } from './id-allocator.ts';
+import { decodeRecord, encodeRecord, readRecord } from './json-records.ts';
 import { decodeDatabase, decodeTable, encodeDatabase, encodeTable } from './meta-json.ts';
 import {
   endedJobKey,
@@ -62,14 +63,6 @@ export interface TouchedSchema {
   readonly tables: ReadonlyMap<number, { readonly databaseId: number; readonly before: TableInfo | undefined }>;
 }
 
-function toJson(bytes: Uint8Array): unknown {
-  return JSON.parse(Buffer.from(bytes).toString());
-}
-
-function fromJson(json: unknown): Buffer {
-  return Buffer.from(JSON.stringify(json));
-}
-
 /** Writes a version's diff. `mayCut` returns whether all readers of the history support split diffs. */
 export async function putDiff(
   transaction: Transaction,
@@ -83,7 +76,7 @@ export async function putDiff(
     startTs: String(transaction.startTs),
     databases: [...touched.databases].map(([id, before]) => ({
       id,
-      before: before === undefined ? null : toJson(encodeDatabase(before)),
+      before: before === undefined ? null : decodeRecord(encodeDatabase(before)),
     })),
   };
   // The JSON is concatenated as bytes. For a large database, building one object and one string would exhaust the heap.
@@ -99,32 +92,26 @@ export async function putDiff(
     return;
   }
   const parts = Math.ceil(whole.length / PART_BYTES);
-  transaction.put(schemaDiffKey(version), fromJson({ ...head, parts }));
+  transaction.put(schemaDiffKey(version), encodeRecord({ ...head, parts }));
   for (let part = 0; part < parts; part++)
     transaction.put(schemaDiffPartKey(version, part), whole.subarray(part * PART_BYTES, (part + 1) * PART_BYTES));
 }
 
-/** Reads the value under the version's own key, without any parts. */
-async function readHead(reader: Reader, version: number): Promise<SchemaDiff | undefined> {
-  const value = await reader.get(schemaDiffKey(version));
-  return value === undefined ? undefined : (toJson(value) as SchemaDiff);
-}
-
 async function readDiff(reader: Reader, version: number): Promise<SchemaDiff | undefined> {
-  const head = await readHead(reader, version);
+  const head = await readRecord<SchemaDiff>(reader, schemaDiffKey(version));
   if (head?.parts === undefined) return head;
   const parts: Uint8Array[] = [];
   while (parts.length < head.parts) {
     const part = await reader.get(schemaDiffPartKey(version, parts.length));
     parts.push(defined(part, 'a part of a split schema diff is missing'));
   }
-  return toJson(Buffer.concat(parts)) as SchemaDiff;
+  return decodeRecord<SchemaDiff>(Buffer.concat(parts));
 }
 
 /** Returns the diffs from `first` to `last`, or undefined if one is pruned, split, or of an earlier release. */
 export async function readDiffs(reader: Reader, first: number, last: number): Promise<SchemaDiff[] | undefined> {
   const keys = Array.from({ length: last - first + 1 }, (_, i) => schemaDiffKey(first + i));
-  const diffs = [...(await reader.batchGet(keys)).values()].map((value) => toJson(value) as SchemaDiff);
+  const diffs = [...(await reader.batchGet(keys)).values()].map((value) => decodeRecord<SchemaDiff>(value));
   return diffs.length === keys.length && diffs.every(({ tables }) => tables !== undefined) ? diffs : undefined;
 }
 
@@ -139,7 +126,7 @@ export async function forgetOldVersions(transaction: Transaction, newest: number
     // retained.
     const time = parseCounter(await transaction.get(schemaTimeKey(oldest)));
     if (neededSince !== undefined && time > neededSince) break;
-    const { jobId, parts = 0 } = (await readHead(transaction, oldest)) ?? {};
+    const { jobId, parts = 0 } = (await readRecord<SchemaDiff>(transaction, schemaDiffKey(oldest))) ?? {};
     for (let part = 0; part < parts; part++) transaction.delete(schemaDiffPartKey(oldest, part));
     if (jobId !== undefined) transaction.delete(endedJobKey(jobId));
     transaction.delete(schemaDiffKey(oldest));
@@ -223,7 +210,7 @@ export class SchemaHistory {
       const ts = await this.#storage.currentTs();
       const reader = this.#storage.snapshot(ts);
       if ((await reader.get(schemaTimeKey(version))) !== undefined) continue;
-      const diff = await readHead(reader, version);
+      const diff = await readRecord<SchemaDiff>(reader, schemaDiffKey(version));
       if (diff?.startTs === undefined) return;
       this.committed(version, await this.#firstSeen(schemaDiffKey(version), BigInt(diff.startTs), ts));
     }
@@ -245,11 +232,6 @@ export class SchemaHistory {
     return present as Ts;
   }
 
-  /** Returns the commit timestamp of a version, or NO_TS if it is unknown. */
-  async timeOf(reader: Reader, version: number): Promise<Ts> {
-    return parseCounter(await reader.get(schemaTimeKey(version))) as Ts;
-  }
-
   /**
    * Returns the databases and tables as of a commit timestamp by undoing diffs from `newest`, so it does not depend on
    * the GC safe point. Returns undefined if the history does not go back that far.
@@ -257,46 +239,25 @@ export class SchemaHistory {
   async databasesAt(ts: Ts, newest: CatalogSnapshot): Promise<ReadonlyMap<string, CatalogDatabase> | undefined> {
     await this.settled();
     const reader = this.#storage.snapshot(await this.#storage.currentTs());
-    const schema = new PastSchema(newest);
+    const databases = new Map<number, DatabaseInfo>([...newest.databases.values()].map(({ info }) => [info.id, info]));
+    const tables = new Map<number, TableInfo>(allTables(newest.databases).map((table) => [table.id, table]));
     for (let { version } = newest; version > 0; version--) {
-      const time = await this.timeOf(reader, version);
+      const time = parseCounter(await reader.get(schemaTimeKey(version)));
       if (time !== NO_TS && time <= ts) break;
       const diff = await readDiff(reader, version);
       if (diff?.tables === undefined) return undefined;
-      schema.undo(diff);
+      for (const { id, before } of diff.databases ?? []) {
+        if (before === null) databases.delete(id);
+        else databases.set(id, decodeDatabase(encodeRecord(before)));
+      }
+      for (const { databaseId, id, before } of diff.tables) {
+        if (before === null) tables.delete(id);
+        else tables.set(id, decodeTable(databaseId as TableInfo['databaseId'], encodeRecord(before)));
+      }
     }
-    return schema.databases();
-  }
-}
-
-/** A schema, indexed by id, on which diffs are undone one by one. */
-class PastSchema {
-  readonly #databases = new Map<number, DatabaseInfo>();
-  readonly #tables = new Map<number, TableInfo>();
-
-  constructor({ databases }: CatalogSnapshot) {
-    for (const { info, tables } of databases.values()) {
-      this.#databases.set(info.id, info);
-      for (const table of tables.values()) this.#tables.set(table.id, table);
-    }
-  }
-
-  undo({ databases = [], tables = [] }: SchemaDiff): void {
-    for (const { id, before } of databases) {
-      if (before === null) this.#databases.delete(id);
-      else this.#databases.set(id, decodeDatabase(fromJson(before)));
-    }
-    for (const { databaseId, id, before } of tables) {
-      if (before === null) this.#tables.delete(id);
-      else this.#tables.set(id, decodeTable(databaseId as TableInfo['databaseId'], fromJson(before)));
-    }
-  }
-
-  databases(): ReadonlyMap<string, CatalogDatabase> {
-    const tables = [...this.#tables.values()];
     return new Map(
-      [...this.#databases.values()].map((info) => {
-        const own = tables.filter(({ databaseId }) => databaseId === info.id);
+      [...databases.values()].map((info) => {
+        const own = [...tables.values()].filter(({ databaseId }) => databaseId === info.id);
         return [info.name, { info, tables: new Map(own.map((table) => [table.name, table])) }];
       }),
     );

@@ -7,8 +7,9 @@
 
 import { type Key, type KeyRange, keyOf, keyToBytes, prefixRange, type Ts } from '../../../base/index.ts';
 import type { Reader } from '../../../tikv-lite/index.ts';
-import { decodeQuestion, QUESTION_PREFIX, type Question } from './gateway-rpc.ts';
+import { QUESTION_PREFIX, type Question } from './gateway-rpc.ts';
 import { parseCounter } from './id-allocator.ts';
+import { decodeRecord } from './json-records.ts';
 import { accountsVersionKey, schemaVersionKey } from './meta-keys.ts';
 
 const GATEWAY_PREFIX = 'mshoal:gateway:g:';
@@ -18,7 +19,7 @@ export const gatewayRecords: KeyRange = prefixRange(keyOf(GATEWAY_PREFIX));
 const RECORDS: KeyRange = prefixRange(keyOf('mshoal:gateway:'));
 export const MAX_SERVER_ID = 2047;
 /** Changes with every claim, so that polling one key detects new claims. */
-export const claimNewsKey: Key = keyOf('mshoal:gateway-claims');
+export const lastClaimKey: Key = keyOf('mshoal:gateway-claims');
 const PAGE = 256;
 
 export interface GatewayRecord {
@@ -103,10 +104,6 @@ export function decodeGateway(value: Uint8Array): GatewayRecord {
   };
 }
 
-export function encodeClaim(record: ClaimRecord): Buffer {
-  return Buffer.from(JSON.stringify(record));
-}
-
 /** All records as `reader` sees them. */
 export async function readSchemaRecords(reader: Reader): Promise<SchemaRecords> {
   const gateways = new Map<string, GatewayRecord>();
@@ -121,11 +118,11 @@ export async function readSchemaRecords(reader: Reader): Promise<SchemaRecords> 
     for (let page = first; page.length > 0; page = await scanner.next(PAGE)) {
       for (const { key, value } of page) {
         const name = keyToBytes(key).toString('latin1');
-        if (name.startsWith(QUESTION_PREFIX)) questions.push(decodeQuestion(value));
+        if (name.startsWith(QUESTION_PREFIX)) questions.push(decodeRecord(value));
         else if (name.startsWith(GATEWAY_PREFIX)) {
           const record = decodeGateway(value);
           gateways.set(record.gatewayId, record);
-        } else claims.push(JSON.parse(Buffer.from(value).toString()) as ClaimRecord);
+        } else claims.push(decodeRecord<ClaimRecord>(value));
       }
     }
     const schemaVersion = Number(parseCounter(versions.get(schemaVersionKey)));

@@ -28,7 +28,7 @@ import {
   type Ts,
   type ValueOrPromise,
 } from '../../../base/index.ts';
-import { SqlError, sqlErrors } from '../../../engine/index.ts';
+import { sqlErrors } from '../../../engine/index.ts';
 import {
   type CommitBound,
   notifiedTask,
@@ -36,42 +36,42 @@ import {
   type Transaction,
   TransactionError,
 } from '../../../tikv-lite/index.ts';
-import type { SchemaLease } from './bounded-storage.ts';
-import type { SharedLocks } from './explicit-locks.ts';
+import type { CatalogSnapshot } from './catalog-snapshot.ts';
+import type { LocalLocks, SharedLocks } from './explicit-locks.ts';
 import { putFeatureRecord, readFeatureRecord } from './feature-record.ts';
 import { SharedFeatures } from './gateway-features.ts';
 import { deleteGatewayRpcs, GatewayRpc } from './gateway-rpc.ts';
 import { parseCounter } from './id-allocator.ts';
+import { encodeRecord } from './json-records.ts';
 import { schemaVersionKey } from './meta-keys.ts';
-import type { ExclusiveClaim, MetadataLocks, TableWait } from './metadata-locks.ts';
+import { type ExclusiveClaim, isLockTimeout, type TableWait } from './metadata-locks.ts';
 import { inTransaction } from './metadata-transaction.ts';
 import { locksLost, Registration, renewalFailed } from './registration.ts';
 import { RemoteLocks } from './remote-locks.ts';
 import {
+  type ClaimRecord,
   claimKey,
-  claimNewsKey,
   decodeGateway,
-  encodeClaim,
   encodeGateway,
   type GatewayRecord,
   gatewayKey,
   type LockRecord,
+  lastClaimKey,
   MAX_SERVER_ID,
   readSchemaRecords,
   type SchemaRecords,
 } from './schema-records.ts';
-import type { ServerLocks } from './server-locks.ts';
 import { capabilitiesOf } from './storage-capabilities.ts';
 
 /** The lease duration, which is how long an unresponsive gateway can delay schema changes. */
 export const SCHEMA_LEASE_MS = 10_000;
 /** How often a gateway polls all coordination records while a change is in progress or there are no change notices. */
-const LOOK_MS = 200;
+const POLL_MS = 200;
 /**
  * For `ALERT_MS` after a change, a gateway checks at this interval whether it has something to acknowledge. Without change
  * notices it also polls the schema version key and the claim key.
  */
-const GLANCE_MS = 20;
+const QUICK_POLL_MS = 20;
 const ALERT_MS = 10_000;
 /** How often a waiting schema change polls for acknowledgements. */
 const WAIT_MS = 10;
@@ -94,19 +94,15 @@ const UNSEEN_LIMIT_MS = 60_000;
 /** Logins do not rely on the last part of a lease, because PD's time jumps ahead when its leader changes. */
 const LOGIN_MARGIN_MS = 4000;
 
-export interface SchemaSyncHost {
-  readonly metadataLocks: MetadataLocks;
-  readonly serverLocks: ServerLocks;
-  /** Returns the latest schema version loaded on this gateway. */
-  version(): number;
-  /** Loads the latest schema and returns its version. */
-  reload(): Promise<number>;
-  /** Called after another gateway had exclusive access to the table, to invalidate cached state. */
-  tableChanged(tableId: number): void;
+/** The catalog of this gateway. */
+interface SchemaSyncHost extends LocalLocks {
+  snapshot(): CatalogSnapshot;
+  reload(): Promise<CatalogSnapshot>;
+  forgetIds(tableId: number): void;
 }
 
 /** The local lock that is held for another gateway's claim. */
-interface MadeWay {
+interface RemoteClaim {
   readonly tableId: number;
   readonly lock: ExclusiveClaim;
 }
@@ -119,7 +115,7 @@ interface ClaimWait extends TableWait {
 
 const NO_LOCKS: readonly LockRecord[] = [];
 
-export class SchemaSync implements SchemaLease, SharedLocks {
+export class SchemaSync implements SharedLocks {
   readonly gatewayId: string;
   readonly rpc: GatewayRpc;
   /** Reports expired leases. */
@@ -136,7 +132,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
   #host: SchemaSyncHost | undefined;
   #registration: Registration;
   /** By claim id and table. */
-  readonly #madeWay = new Map<string, MadeWay>();
+  readonly #remoteClaims = new Map<string, RemoteClaim>();
   /** The explicit locks of this gateway's sessions. `#foreignLocks` has those of other gateways. */
   #locks = NO_LOCKS;
   readonly #foreignLocks = new RemoteLocks();
@@ -145,15 +141,15 @@ export class SchemaSync implements SchemaLease, SharedLocks {
   /** The versions at the last poll. That of the accounts stays undefined if logins do not rely on the lease. */
   #accountsVersion: string | undefined;
   #polledSchemaVersion: number | undefined;
-  #turn: Promise<void> = Promise.resolve();
-  readonly #looks: PeriodicTask;
-  readonly #glances: PeriodicTask;
+  #lastPoll: Promise<void> = Promise.resolve();
+  readonly #polls: PeriodicTask;
+  readonly #quickPolls: PeriodicTask;
   /** Schema changes come in bursts, so polling is faster until this time. */
   #alertUntilMs = Number.NEGATIVE_INFINITY;
   /** The value of the claim key at the last poll. */
-  #claimNews: string | undefined;
+  #lastClaim: string | undefined;
   /** The time until the next poll if no notice arrives. */
-  #quietMs = LOOK_MS;
+  #quietMs = POLL_MS;
   /** No transaction has begun since the lease was renewed. */
   #isIdle = false;
   #isClosed = false;
@@ -177,24 +173,24 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     this.rpc = new GatewayRpc(env, storage, this.gatewayId);
     this.#registration = this.#lostRegistration();
     // If the cluster is unreachable, the lease expires and commits beyond it wait.
-    this.#looks = notifiedTask({
+    this.#polls = notifiedTask({
       timers: env.timers,
       notices: storage.notices,
       topics: ['schema', 'gateways'],
-      pollMs: LOOK_MS,
+      pollMs: POLL_MS,
       notifiedMs: () => this.#quietMs,
-      round: () => this.#look(),
+      round: () => this.#poll(),
     });
-    this.#glances = new PeriodicTask({
+    this.#quickPolls = new PeriodicTask({
       timers: env.timers,
-      intervalMs: () => (env.clock.monotonicMs() < this.#alertUntilMs ? GLANCE_MS : Number.POSITIVE_INFINITY),
-      round: () => this.#glance(),
+      intervalMs: () => (env.clock.monotonicMs() < this.#alertUntilMs ? QUICK_POLL_MS : Number.POSITIVE_INFINITY),
+      round: () => this.#quickPoll(),
     });
   }
 
   /** The commit bound for transactions that begin now. */
   get commitBound(): CommitBound {
-    if (this.#isIdle) this.#looks.wake(LOOK_MS);
+    if (this.#isIdle) this.#polls.wake(POLL_MS);
     this.#isIdle = false;
     return this.#registration;
   }
@@ -228,50 +224,55 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     return [...records.gateways.values()];
   }
 
+  /** Returns whether the local schema is valid for reads at `ts`. */
   covers(ts: Ts): boolean {
     return !this.#registration.isLost && ts <= this.#registration.allowedUntil;
   }
 
+  /** Returns whether the local schema is valid for reads of the latest data that have finished by now. */
   isRunning(): boolean {
     return !this.#registration.isLost && this.#env.clock.monotonicMs() < this.#registration.runsUntilMs;
   }
 
-  /** Extends the lease past `ts`. After an eviction, it registers again and loads the current schema. */
+  /**
+   * Extends the lease past `ts`, or rejects with 'unavailable'. After an eviction, it registers again and loads the
+   * current schema.
+   */
   async extend(ts: Ts): Promise<void> {
     const deadlineMs = this.#env.clock.monotonicMs() + RENEWAL_WAIT_MS;
     while (!this.covers(ts)) {
       if (this.#isClosed || this.#env.clock.monotonicMs() > deadlineMs) throw this.#renewalFailed();
-      await this.#look(ts).catch(recoverWith(() => pause(this.#env.timers, RENEWAL_RETRY_MS)));
+      await this.#poll(ts).catch(recoverWith(() => pause(this.#env.timers, RENEWAL_RETRY_MS)));
     }
   }
 
   /** Registers and loads the schema. No statement may run until it resolves. */
   async start(host: SchemaSyncHost): Promise<void> {
     this.#host = host;
-    await this.#look();
-    this.#looks.start();
-    this.#glances.start();
+    await this.#poll();
+    this.#polls.start();
+    this.#quickPolls.start();
   }
 
   /** Checks two keys cheaply, and runs a full poll at once if anything has changed. */
-  async #glance(): Promise<void> {
+  async #quickPoll(): Promise<void> {
     if (this.#storage.notices?.isLive === true) {
-      if (this.#hasNews()) await this.#look();
+      if (this.#isRecordStale()) await this.#poll();
       return;
     }
-    const [version, news] = await Promise.all([
+    const [version, claimValue] = await Promise.all([
       this.#storage.getLatest(schemaVersionKey),
-      this.#storage.getLatest(claimNewsKey),
+      this.#storage.getLatest(lastClaimKey),
     ]);
-    const claimNews = news && Buffer.from(news).toString();
+    const lastClaim = claimValue && Buffer.from(claimValue).toString();
     if (
-      Number(parseCounter(version)) === this.#requireHost().version() &&
-      claimNews === this.#claimNews &&
-      !this.#hasNews()
+      Number(parseCounter(version)) === this.#requireHost().snapshot().version &&
+      lastClaim === this.#lastClaim &&
+      !this.#isRecordStale()
     )
       return;
-    this.#claimNews = claimNews;
-    await this.#look();
+    this.#lastClaim = lastClaim;
+    await this.#poll();
   }
 
   /**
@@ -291,8 +292,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
       try {
         return await this.#withClaim(tableIds, { ...wait, deadlineMs, holdMs }, begin);
       } catch (error) {
-        const isLate = error instanceof SqlError && error.errno === sqlErrors.lockWaitTimeout().errno;
-        if (hasBegun || !isLate || clock.monotonicMs() >= deadlineMs) throw error;
+        if (hasBegun || !isLockTimeout(error) || clock.monotonicMs() >= deadlineMs) throw error;
         await pause(timers, Math.min(holdMs, deadlineMs - clock.monotonicMs()));
       }
     }
@@ -332,8 +332,8 @@ export class SchemaSync implements SchemaLease, SharedLocks {
 
   async announce(lock: LockRecord): Promise<void> {
     this.#locks = [...this.#locks, lock];
-    await inTransaction(this.#storage, (transaction) => transaction.put(claimNewsKey, Buffer.from(lock.name)));
-    await this.#look();
+    await inTransaction(this.#storage, (transaction) => transaction.put(lastClaimKey, Buffer.from(lock.name)));
+    await this.#poll();
   }
 
   /** Withdraws a lock. If the other gateways cannot be notified now, a later poll does it. */
@@ -341,21 +341,21 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     const left = this.#locks.filter((lock) => lock.name !== name);
     this.#locks = left.length === 0 ? NO_LOCKS : left;
     if (this.#isClosed) return;
-    await this.#look()
+    await this.#poll()
       .then(() =>
-        inTransaction(this.#storage, (transaction) => transaction.put(claimNewsKey, Buffer.from(`${name} ended`))),
+        inTransaction(this.#storage, (transaction) => transaction.put(lastClaimKey, Buffer.from(`${name} ended`))),
       )
       .catch(reportIfBug);
   }
 
-  async heedless(): Promise<readonly string[]> {
+  async outdatedGateways(): Promise<readonly string[]> {
     return (await this.gateways())
       .filter(({ featureVersion }) => !hasFeature(featureVersion, 'shared-locks'))
       .map(({ address }) => address);
   }
 
-  /** Gateways that are too old to enforce locks are not waited for. */
-  untilHeeded(name: string, untilMs: number, keepWaiting: () => void): Promise<void> {
+  /** Resolves when all other gateways that enforce locks have acknowledged this one. Rejects with 1205 on timeout. */
+  untilAcknowledged(name: string, untilMs: number, keepWaiting: () => void): Promise<void> {
     const isDone = ({ acknowledged, featureVersion }: GatewayRecord): boolean =>
       !hasFeature(featureVersion, 'shared-locks') || acknowledged.includes(name);
     return this.#untilOthers(isDone, untilMs, () => {
@@ -376,7 +376,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
 
   /** Resolves when every gateway works with `version` or a later one, or has lost its lease. */
   published(version: number): Promise<void> {
-    this.#beAlert();
+    this.#pollQuickly();
     this.#storage.notices?.publish('schema');
     return this.#untilOthers(({ schemaVersion }) => schemaVersion >= version, Number.POSITIVE_INFINITY);
   }
@@ -385,13 +385,13 @@ export class SchemaSync implements SchemaLease, SharedLocks {
   leasedAccountsVersion(): string | undefined {
     const { isLost, runsUntilMs } = this.#registration;
     if (isLost || this.#env.clock.monotonicMs() > runsUntilMs - LOGIN_MARGIN_MS) return undefined;
-    const isPolled = this.#polledSchemaVersion === this.#requireHost().version();
+    const isPolled = this.#polledSchemaVersion === this.#requireHost().snapshot().version;
     return isPolled && this.features.has('leased-accounts') ? this.#accountsVersion : undefined;
   }
 
   async accountsPublished(): Promise<void> {
     this.#storage.notices?.publish('schema');
-    await this.#look().catch(recoverWith(() => (this.#polledSchemaVersion = undefined)));
+    await this.#poll().catch(recoverWith(() => (this.#polledSchemaVersion = undefined)));
     const knows = ({ accountsVersion }: GatewayRecord, newest: SchemaRecords): boolean =>
       accountsVersion === undefined || accountsVersion === newest.accountsVersion;
     await this.#untilOthers(knows, Number.POSITIVE_INFINITY);
@@ -400,12 +400,12 @@ export class SchemaSync implements SchemaLease, SharedLocks {
   /** Deregisters this gateway. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#looks.close();
-    this.#glances.close();
-    await this.#turn;
+    this.#polls.close();
+    this.#quickPolls.close();
+    await this.#lastPoll;
     this.#registration.isLost = true;
-    for (const key of [...this.#madeWay.keys()]) this.#takeBack(key);
-    this.#foreignLocks.giveAllBack();
+    for (const key of [...this.#remoteClaims.keys()]) this.#releaseRemoteClaim(key);
+    this.#foreignLocks.releaseAll();
     // If this fails, other gateways wait until the lease expires.
     await this.#removeGateway(this.gatewayId, { onlyExpired: false }).catch(reportIfBug);
   }
@@ -424,7 +424,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     while (!registration.allows(commitTs)) {
       if (this.#isClosed) throw locksLost();
       if (this.#env.clock.monotonicMs() > deadlineMs) throw this.#renewalFailed();
-      await this.#look(commitTs).catch(recoverWith(() => pause(this.#env.timers, RENEWAL_RETRY_MS)));
+      await this.#poll(commitTs).catch(recoverWith(() => pause(this.#env.timers, RENEWAL_RETRY_MS)));
     }
   }
 
@@ -438,15 +438,15 @@ export class SchemaSync implements SchemaLease, SharedLocks {
   }
 
   /** Polls the records of other gateways and updates this gateway's own. Polls run serially. */
-  #look(leaseBeyond?: Ts): Promise<void> {
-    const looked = this.#turn.then(() => this.#lookNow(leaseBeyond));
-    this.#turn = looked.catch(recoverWith(() => this.#looks.wake(LOOK_MS)));
-    return looked;
+  #poll(leaseBeyond?: Ts): Promise<void> {
+    const polled = this.#lastPoll.then(() => this.#pollNow(leaseBeyond));
+    this.#lastPoll = polled.catch(recoverWith(() => this.#polls.wake(POLL_MS)));
+    return polled;
   }
 
-  async #lookNow(leaseBeyond: Ts = NO_TS): Promise<void> {
+  async #pollNow(leaseBeyond: Ts = NO_TS): Promise<void> {
     if (this.#isClosed) return;
-    this.#quietMs = LOOK_MS;
+    this.#quietMs = POLL_MS;
     const { ts, records } = await this.#records();
     const own = records.gateways.get(this.gatewayId);
     if (own === undefined || own.registeredTs !== this.#registration.registeredTs) return this.#register();
@@ -456,9 +456,9 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     this.rpc.receive(records.questions);
     await this.#removeExpired(ts, records);
     const isLow = physicalMsOf(ts) > this.#renewalMs(own.leaseUntil);
-    if (isLow || leaseBeyond > own.leaseUntil || this.#hasNews()) await this.#tell();
-    if (this.#isInProgress(records)) this.#looks.wake(LOOK_MS);
-    else this.#quietMs = Math.max(LOOK_MS, this.#untilLeaseEventMs(ts, records));
+    if (isLow || leaseBeyond > own.leaseUntil || this.#isRecordStale()) await this.#renew();
+    if (this.#isInProgress(records)) this.#polls.wake(POLL_MS);
+    else this.#quietMs = Math.max(POLL_MS, this.#untilLeaseEventMs(ts, records));
   }
 
   /** Returns whether something may need this gateway's attention without a further notice. */
@@ -486,7 +486,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     const former = this.#registration;
     former.isLost = true;
     if (this.#held.size > 0 || this.#locks !== NO_LOCKS) former.outcome ??= locksLost();
-    this.#looks.wake(LOOK_MS);
+    this.#polls.wake(POLL_MS);
     if (this.#running > 0) return pause(this.#env.timers, RENEWAL_RETRY_MS);
     this.#locks = NO_LOCKS;
     const askedMs = this.#env.clock.monotonicMs();
@@ -507,7 +507,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     registration.schemaVersion = record.schemaVersion;
     this.#registration = registration;
     if (former.registeredTs !== NO_TS) this.#takeOver(former, records);
-    await this.#tell();
+    await this.#renew();
   }
 
   #takeOver(former: Registration, records: SchemaRecords): void {
@@ -544,57 +544,54 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     if (this.#accountsVersion !== undefined) this.#accountsVersion = records.accountsVersion;
     this.#polledSchemaVersion = records.schemaVersion;
     this.#storage.notices?.setAllWritersPublish(this.features.has('change-notices'));
-    if (records.schemaVersion !== host.version() || records.claims.length > 0) this.#beAlert();
-    if (records.schemaVersion !== host.version()) await host.reload();
+    if (records.schemaVersion !== host.snapshot().version || records.claims.length > 0) this.#pollQuickly();
+    if (records.schemaVersion !== host.snapshot().version) await host.reload();
     const claimed = new Set<string>();
     for (const { claimId, tableId, gatewayId, own } of records.claims) {
       const key = `${claimId}/${tableId}`;
       claimed.add(key);
-      if (gatewayId !== this.gatewayId && !this.#madeWay.has(key)) this.#makeWay(key, tableId, own);
+      if (gatewayId !== this.gatewayId && !this.#remoteClaims.has(key))
+        this.#remoteClaims.set(key, { tableId, lock: host.metadataLocks.claimExclusive(tableId, own) });
     }
-    for (const key of [...this.#madeWay.keys()]) if (!claimed.has(key)) this.#takeBack(key);
+    for (const key of [...this.#remoteClaims.keys()]) if (!claimed.has(key)) this.#releaseRemoteClaim(key);
     this.#foreignLocks.follow(
       [...records.gateways.values()].filter(({ gatewayId }) => gatewayId !== this.gatewayId),
       host,
     );
-    if (this.#foreignLocks.size > 0) this.#beAlert();
+    if (this.#foreignLocks.size > 0) this.#pollQuickly();
   }
 
-  #beAlert(): void {
+  #pollQuickly(): void {
     this.#alertUntilMs = this.#env.clock.monotonicMs() + ALERT_MS;
-    this.#glances.wake(GLANCE_MS);
+    this.#quickPolls.wake(QUICK_POLL_MS);
   }
 
-  #makeWay(key: string, tableId: number, own: string | undefined): void {
-    this.#madeWay.set(key, { tableId, lock: this.#requireHost().metadataLocks.claimExclusive(tableId, own) });
-  }
-
-  #takeBack(key: string): void {
-    const made = this.#madeWay.get(key);
-    this.#madeWay.delete(key);
-    if (made === undefined) return;
-    this.#requireHost().tableChanged(made.tableId);
-    made.lock.release();
+  #releaseRemoteClaim(key: string): void {
+    const claim = this.#remoteClaims.get(key);
+    this.#remoteClaims.delete(key);
+    if (claim === undefined) return;
+    this.#requireHost().forgetIds(claim.tableId);
+    claim.lock.release();
   }
 
   #acknowledged(): string[] {
     const waiting = new Set<string>();
     const all = new Set<string>();
-    for (const [key, { lock }] of this.#madeWay) {
+    for (const [key, { lock }] of this.#remoteClaims) {
       const claimId = key.slice(0, key.lastIndexOf('/'));
       all.add(claimId);
       if (!lock.isGranted) waiting.add(claimId);
     }
-    return [...[...all].filter((claimId) => !waiting.has(claimId)), ...this.#foreignLocks.heeded()].sort();
+    return [...[...all].filter((claimId) => !waiting.has(claimId)), ...this.#foreignLocks.granted()].sort();
   }
 
-  #hasNews(): boolean {
-    const told = this.#ownRecord;
-    if (told === undefined || told.schemaVersion !== this.#requireHost().version()) return true;
-    if ((told.locks ?? NO_LOCKS) !== this.#locks || told.accountsVersion !== this.#accountsVersion) return true;
-    if (JSON.stringify(told.olderWrites) !== JSON.stringify(this.#requireHost().metadataLocks.olderWrites()))
+  #isRecordStale(): boolean {
+    const written = this.#ownRecord;
+    if (written === undefined || written.schemaVersion !== this.#requireHost().snapshot().version) return true;
+    if ((written.locks ?? NO_LOCKS) !== this.#locks || written.accountsVersion !== this.#accountsVersion) return true;
+    if (JSON.stringify(written.olderWrites) !== JSON.stringify(this.#requireHost().metadataLocks.olderWrites()))
       return true;
-    return told.acknowledged.join() !== this.#acknowledged().join();
+    return written.acknowledged.join() !== this.#acknowledged().join();
   }
 
   #record(registeredTs: Ts, nowTs: Ts): GatewayRecord {
@@ -605,7 +602,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
       hasClients: this.#hasClients ? undefined : false,
       registeredTs,
       leaseUntil: composeTs(physicalMsOf(nowTs) + SCHEMA_LEASE_MS, 0),
-      schemaVersion: this.#requireHost().version(),
+      schemaVersion: this.#requireHost().snapshot().version,
       accountsVersion: this.#accountsVersion,
       acknowledged: this.#acknowledged(),
       featureVersion: NEWEST_FEATURE_VERSION,
@@ -616,16 +613,16 @@ export class SchemaSync implements SchemaLease, SharedLocks {
   }
 
   /** Renews this gateway's record, or registers again if it was evicted. */
-  async #tell(): Promise<void> {
+  async #renew(): Promise<void> {
     const registration = this.#registration;
-    let record: GatewayRecord | undefined;
-    const toldMs = this.#env.clock.monotonicMs();
-    await inTransaction(this.#storage, async (transaction) => {
+
+    const renewedMs = this.#env.clock.monotonicMs();
+    const record = await inTransaction(this.#storage, async (transaction) => {
       const stored = await transaction.get(gatewayKey(this.gatewayId));
-      record = undefined;
-      if (stored === undefined || decodeGateway(stored).registeredTs !== registration.registeredTs) return;
-      record = this.#record(registration.registeredTs, transaction.startTs);
-      transaction.put(gatewayKey(this.gatewayId), encodeGateway(record));
+      if (stored === undefined || decodeGateway(stored).registeredTs !== registration.registeredTs) return undefined;
+      const renewed = this.#record(registration.registeredTs, transaction.startTs);
+      transaction.put(gatewayKey(this.gatewayId), encodeGateway(renewed));
+      return renewed;
     });
     if (record === undefined) return this.#register();
     if (record.locks !== this.#ownRecord?.locks) this.#storage.notices?.publish('schema');
@@ -633,7 +630,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     this.#isIdle = true;
     registration.allowedUntil = record.leaseUntil;
     registration.schemaVersion = record.schemaVersion;
-    registration.runsUntilMs = toldMs + SCHEMA_LEASE_MS;
+    registration.runsUntilMs = renewedMs + SCHEMA_LEASE_MS;
   }
 
   // ---- other gateways ----
@@ -655,8 +652,8 @@ export class SchemaSync implements SchemaLease, SharedLocks {
         if (await this.#areOthersReady(isReady)) return;
         seenMs = clock.monotonicMs();
       } catch (error) {
-        const isPassing = error instanceof TransactionError && !this.#isClosed;
-        if (!isPassing || clock.monotonicMs() - seenMs > UNSEEN_LIMIT_MS) throw error;
+        const isTransient = error instanceof TransactionError && !this.#isClosed;
+        if (!isTransient || clock.monotonicMs() - seenMs > UNSEEN_LIMIT_MS) throw error;
       }
       if (clock.monotonicMs() >= deadlineMs) throw sqlErrors.lockWaitTimeout();
       await pause(timers, WAIT_MS);
@@ -703,14 +700,15 @@ export class SchemaSync implements SchemaLease, SharedLocks {
   ): Promise<void> {
     for (;;) {
       checkInterrupted?.();
-      let isTaken = false;
-      await inTransaction(this.#storage, async (transaction) => {
-        isTaken = false;
-        for (const tableId of tableIds) isTaken ||= (await transaction.get(claimKey(tableId))) !== undefined;
-        if (isTaken) return;
+      const isTaken = await inTransaction(this.#storage, async (transaction) => {
+        for (const tableId of tableIds) if ((await transaction.get(claimKey(tableId))) !== undefined) return true;
         for (const tableId of tableIds)
-          transaction.put(claimKey(tableId), encodeClaim({ tableId, claimId, gatewayId: this.gatewayId, own }));
-        transaction.put(claimNewsKey, Buffer.from(claimId));
+          transaction.put(
+            claimKey(tableId),
+            encodeRecord<ClaimRecord>({ tableId, claimId, gatewayId: this.gatewayId, own }),
+          );
+        transaction.put(lastClaimKey, Buffer.from(claimId));
+        return false;
       });
       if (!isTaken) return this.#storage.notices?.publish('schema');
       if (this.#env.clock.monotonicMs() >= deadlineMs) throw sqlErrors.lockWaitTimeout();
@@ -723,7 +721,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
       const { claims } = await readSchemaRecords(transaction);
       for (const claim of claims)
         if (claim.claimId === claimId && tableIds.includes(claim.tableId)) transaction.delete(claimKey(claim.tableId));
-      transaction.put(claimNewsKey, Buffer.from(`${claimId} ended`));
+      transaction.put(lastClaimKey, Buffer.from(`${claimId} ended`));
     });
     this.#storage.notices?.publish('schema');
   }

@@ -6,12 +6,8 @@
  * Without a lock, a commit costs one field read and two counter updates.
  */
 
-import type { Clock, Timers } from '../../../base/index.ts';
-import { sqlErrors } from '../../../engine/index.ts';
-import type { ExclusiveClaim } from './metadata-locks.ts';
-
-/** How often a waiter checks whether it was killed. */
-const LOOK_MS = 100;
+import type { Env } from '../../../base/index.ts';
+import { type ExclusiveClaim, waitInQueue } from './metadata-locks.ts';
 
 export type ServerLockMode = 'read' | 'backup';
 
@@ -26,11 +22,6 @@ export interface LockWaitOptions {
   readonly own?: string | undefined;
 }
 
-interface Waiter {
-  readonly isFree: () => boolean;
-  readonly resume: () => void;
-}
-
 const WAITING_FOR: Readonly<Record<ServerLockMode, string>> = {
   read: 'Waiting for global read lock',
   backup: 'Waiting for backup lock',
@@ -43,13 +34,11 @@ export class ServerLocks {
   #definitions = 0;
   /** The names of the locks that are granted or requested. */
   readonly #locks: Readonly<Record<ServerLockMode, Set<string>>> = { read: new Set(), backup: new Set() };
-  readonly #waiters = new Set<Waiter>();
-  readonly #clock: Clock;
-  readonly #timers: Timers;
+  readonly #waiters: (() => void)[] = [];
+  readonly #env: Pick<Env, 'clock' | 'timers'>;
 
-  constructor({ clock, timers }: { readonly clock: Clock; readonly timers: Timers }) {
-    this.#clock = clock;
-    this.#timers = timers;
+  constructor(env: Pick<Env, 'clock' | 'timers'>) {
+    this.#env = env;
   }
 
   /**
@@ -70,23 +59,23 @@ export class ServerLocks {
    * Resolves when commits are allowed, and rejects with 1205 on timeout. `stage` is the process list state while
    * waiting.
    */
-  async untilOpen(patience: LockWaitOptions, stage = WAITING_FOR.read): Promise<void> {
-    await this.#untilFree(() => !this.isClosed, patience, stage);
+  async untilOpen(wait: LockWaitOptions, stage = WAITING_FOR.read): Promise<void> {
+    await this.#untilFree(() => !this.isClosed, wait, stage);
   }
 
   /** Runs DDL or an account change. Rejects with 1205 if it cannot start in time. */
-  async define<T>(patience: LockWaitOptions, change: () => Promise<T>): Promise<T> {
-    const { own } = patience;
-    const isInTheWay = (mode: ServerLockMode): boolean => {
+  async define<T>(wait: LockWaitOptions, change: () => Promise<T>): Promise<T> {
+    const { own } = wait;
+    const isBlockedBy = (mode: ServerLockMode): boolean => {
       const locks = this.#locks[mode];
       return locks.size > (own !== undefined && locks.has(own) ? 1 : 0);
     };
-    const deadlineMs = this.#clock.monotonicMs() + patience.timeoutMs;
+    const deadlineMs = this.#env.clock.monotonicMs() + wait.timeoutMs;
     for (;;) {
-      const mode = (['read', 'backup'] as const).find(isInTheWay);
+      const mode = (['read', 'backup'] as const).find(isBlockedBy);
       if (mode === undefined) break;
-      const timeoutMs = Math.max(0, deadlineMs - this.#clock.monotonicMs());
-      await this.#untilFree(() => !isInTheWay(mode), { ...patience, timeoutMs }, WAITING_FOR[mode]);
+      const timeoutMs = Math.max(0, deadlineMs - this.#env.clock.monotonicMs());
+      await this.#untilFree(() => !isBlockedBy(mode), { ...wait, timeoutMs }, WAITING_FOR[mode]);
     }
     this.#definitions++;
     try {
@@ -114,43 +103,23 @@ export class ServerLocks {
     };
   }
 
-  async #untilFree(isFree: () => boolean, patience: LockWaitOptions, stage: string): Promise<void> {
+  async #untilFree(isFree: () => boolean, wait: LockWaitOptions, stage: string): Promise<void> {
     if (isFree()) return;
-    const deadlineMs = this.#clock.monotonicMs() + patience.timeoutMs;
-    patience.waitsFor(stage);
+    const deadlineMs = this.#env.clock.monotonicMs() + wait.timeoutMs;
+    wait.waitsFor(stage);
     try {
-      while (!(await this.#freeWithin(isFree, Math.min(LOOK_MS, deadlineMs - this.#clock.monotonicMs())))) {
-        patience.checkInterrupted();
-        if (this.#clock.monotonicMs() >= deadlineMs) throw sqlErrors.lockWaitTimeout();
+      while (!isFree()) {
+        const leftMs = deadlineMs - this.#env.clock.monotonicMs();
+        await waitInQueue(this.#env, this.#waiters, leftMs, () => wait.checkInterrupted());
+        if (!isFree()) wait.checkInterrupted();
       }
     } finally {
-      patience.waitsFor(undefined);
+      wait.waitsFor(undefined);
     }
-  }
-
-  #freeWithin(isFree: () => boolean, timeoutMs: number): Promise<boolean> {
-    return new Promise((resolve) => {
-      const waiter: Waiter = {
-        isFree,
-        resume: () => {
-          timer.cancel();
-          resolve(true);
-        },
-      };
-      const timer = this.#timers.after(Math.max(0, timeoutMs), () => {
-        this.#waiters.delete(waiter);
-        resolve(isFree());
-      });
-      this.#waiters.add(waiter);
-    });
   }
 
   #changed(): void {
     this.isClosed = this.#locks.read.size > 0 && this.#definitions === 0;
-    for (const waiter of [...this.#waiters]) {
-      if (!waiter.isFree()) continue;
-      this.#waiters.delete(waiter);
-      waiter.resume();
-    }
+    for (const resume of this.#waiters.splice(0)) resume();
   }
 }

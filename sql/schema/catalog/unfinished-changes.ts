@@ -9,8 +9,9 @@ import { type KeyRange, PeriodicTask, type TableId, type Timers, type ValueOrPro
 import { indexRange, type TableInfo, tableRange } from '../../../engine/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
 import type { SchemaEdit } from './catalog.ts';
-import type { CatalogSnapshot } from './catalog-snapshot.ts';
+import { allTables, type CatalogSnapshot } from './catalog-snapshot.ts';
 import { destroyAtOnce } from './discarded-ranges.ts';
+import { decodeRecord, encodeRecord } from './json-records.ts';
 import { unfinishedCopies, unfinishedCopyKey } from './meta-keys.ts';
 import type { TableWait } from './metadata-locks.ts';
 import { scanLatest } from './range-scans.ts';
@@ -34,11 +35,11 @@ interface Home {
   withTables<T>(tableIds: readonly number[], wait: TableWait, change: () => Promise<T>): Promise<T>;
 }
 
-/** Registers a shadow table before its first row is written, and returns its id. */
-export function beginCopy(schema: SchemaEdit, of: number): number {
+/** Registers a shadow table before its first row is written, and returns its id, which it also appends to `ids`. */
+export function beginCopy(schema: SchemaEdit, of: number, ids?: number[]): number {
   const id = schema.reserveId() as TableId;
-  const record: CopyJson = { id, of };
-  schema.transaction.put(unfinishedCopyKey(id), Buffer.from(JSON.stringify(record)));
+  schema.transaction.put(unfinishedCopyKey(id), encodeRecord<CopyJson>({ id, of }));
+  ids?.push(id);
   return id;
 }
 
@@ -63,7 +64,7 @@ export class UnfinishedChanges {
   /** Cleans up after all interrupted changes, including imports. */
   async collect(): Promise<void> {
     await this.#home.hiddenTables.collect();
-    const tables = [...this.#home.snapshot().databases.values()].flatMap((database) => [...database.tables.values()]);
+    const tables = allTables(this.#home.snapshot().databases);
     const ids = new Set([
       ...tables.filter(hasUnfinishedIndex).map(({ id }) => id as number),
       ...(await this.#copied()),
@@ -89,7 +90,7 @@ export class UnfinishedChanges {
         endCopy(schema, id);
         schema.discard(tableRange(id));
       }
-      for (const range of dropUnfinishedIndexes(schema, tableId)) schema.discard(range);
+      dropUnfinishedIndexes(schema, tableId);
     });
   }
 
@@ -115,9 +116,7 @@ export class UnfinishedChanges {
   }
 
   async #copies(): Promise<readonly CopyJson[]> {
-    return (await scanLatest(this.#home.storage, unfinishedCopies)).map(
-      ({ value }) => JSON.parse(Buffer.from(value).toString()) as CopyJson,
-    );
+    return (await scanLatest(this.#home.storage, unfinishedCopies)).map(({ value }) => decodeRecord<CopyJson>(value));
   }
 
   async close(): Promise<void> {
@@ -130,15 +129,10 @@ function hasUnfinishedIndex(table: TableInfo): boolean {
   return table.job === undefined && table.indexes.some(({ state }) => state !== 'public');
 }
 
-function dropUnfinishedIndexes(schema: SchemaEdit, tableId: number): readonly KeyRange[] {
-  for (const { info, tables } of schema.databases().values()) {
-    const table = [...tables.values()].find(({ id }) => id === tableId);
-    if (table === undefined) continue;
-    if (!hasUnfinishedIndex(table)) return [];
-    const dropped = table.indexes.filter(({ state }) => state !== 'public');
-    if (dropped.length === 0) return [];
-    schema.putTable(info, { ...table, indexes: table.indexes.filter(({ state }) => state === 'public') });
-    return dropped.map(({ id }) => indexRange(table.id, id));
-  }
-  return [];
+function dropUnfinishedIndexes(schema: SchemaEdit, tableId: number): void {
+  const table = schema.snapshot.tableById(tableId);
+  const database = table && schema.snapshot.databaseOf(table);
+  if (table?.id !== tableId || database === undefined || !hasUnfinishedIndex(table)) return;
+  schema.putTable(database.info, { ...table, indexes: table.indexes.filter(({ state }) => state === 'public') });
+  for (const { id, state } of table.indexes) if (state !== 'public') schema.discard(indexRange(table.id, id));
 }

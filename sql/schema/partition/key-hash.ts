@@ -5,16 +5,14 @@
 
 import { defined } from '../../../base/index.ts';
 import {
-  type DateTime,
   type Datum,
-  type Decimal,
-  encodeDecimalBinary,
   type FieldType,
   findCollation,
   type PartitionRule,
   type TableInfo,
   trimEndSpaces,
 } from '../../../engine/index.ts';
+import { imageOf } from './mysql-format.ts';
 
 interface State {
   hash: number;
@@ -131,87 +129,4 @@ function hashWeights(start: number, weights: string): number {
     hash = Math.imul(hash ^ weight, FNV_PRIME);
   }
   return hash >>> 0;
-}
-
-/* ---- other types, in MySQL's storage format ---- */
-
-const INTEGER_BYTES: Readonly<Record<string, number>> = {
-  tinyint: 1,
-  year: 1,
-  smallint: 2,
-  mediumint: 3,
-  int: 4,
-  bigint: 8,
-};
-
-function imageOf(type: FieldType): (value: Datum) => Uint8Array {
-  const { name, length, scale } = type;
-  switch (type.class) {
-    case 'int': {
-      if (name === 'bit') return (value) => bigEndian(BigInt(value as number | bigint), 8);
-      const size = INTEGER_BYTES[name] ?? 8;
-      const base = name === 'year' ? 1900n : 0n;
-      return (value) => {
-        const number = BigInt(value as number | bigint);
-        return bigEndian(number === 0n ? 0n : number - base, size).reverse();
-      };
-    }
-    case 'enum':
-      return (value) => bigEndian(BigInt(value as number), type.elements.length > 255 ? 2 : 1).reverse();
-    case 'set': {
-      const bytes = Math.ceil(type.elements.length / 8);
-      return (value) => bigEndian(BigInt(value as number | bigint), bytes > 4 ? 8 : bytes).reverse();
-    }
-    case 'real':
-      return (value) => {
-        const image = Buffer.alloc(name === 'float' ? 4 : 8);
-        if (name === 'float') image.writeFloatLE(value as number);
-        else image.writeDoubleLE(value as number);
-        return image;
-      };
-    case 'decimal':
-      return (value) => Buffer.from(encodeDecimalBinary(value as Decimal, length, scale), 'latin1');
-    case 'time':
-      return (value) => packedTime(value as number, scale);
-    case 'datetime':
-      return (value) => packedDateTime(value as DateTime, type);
-    default:
-      return (value) => value as Uint8Array;
-  }
-}
-
-function bigEndian(value: bigint, size: number): Uint8Array {
-  const bytes = Buffer.alloc(8);
-  bytes.writeBigUInt64BE(BigInt.asUintN(64, value));
-  return Buffer.from(bytes.subarray(8 - size));
-}
-
-/** Encodes fractional seconds, with two digits per byte. */
-function fraction(micros: number, scale: number): Uint8Array {
-  const size = Math.ceil(scale / 2);
-  return bigEndian(BigInt(Math.floor(micros / 10 ** (6 - 2 * size))), size);
-}
-
-function packedTime(micros: number, scale: number): Uint8Array {
-  const size = Math.ceil(scale / 2);
-  const all = Math.abs(micros);
-  const seconds = Math.floor(all / 1e6);
-  const clock = (Math.floor(seconds / 3600) << 12) | ((Math.floor(seconds / 60) % 60) << 6) | (seconds % 60);
-  const parts = BigInt(Math.floor((all % 1e6) / 10 ** (6 - 2 * size)));
-  const whole = (BigInt(clock) << BigInt(8 * size)) + parts;
-  const middle = 0x800000n << BigInt(8 * size);
-  return bigEndian(micros < 0 ? middle - whole : middle + whole, 3 + size);
-}
-
-function packedDateTime(value: DateTime, { name, scale }: FieldType): Uint8Array {
-  const { year, month, day, hour, minute, second, microsecond } = value;
-  if (name === 'date') return bigEndian(BigInt(day + month * 32 + year * 512), 3).reverse();
-  const parts = fraction(microsecond, scale);
-  if (name === 'timestamp') {
-    const seconds = value.isZero ? 0 : Math.floor(value.toEpochMicros() / 1e6);
-    return Buffer.concat([bigEndian(BigInt(seconds), 4), parts]);
-  }
-  const date = BigInt(((year * 13 + month) << 5) | day);
-  const clock = BigInt((hour << 12) | (minute << 6) | second);
-  return Buffer.concat([bigEndian(0x8000000000n + ((date << 17n) | clock), 5), parts]);
 }

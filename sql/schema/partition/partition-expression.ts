@@ -24,31 +24,38 @@ const OPTIONS: ResolveOptions = {
   database: null,
 };
 
+export type Moment = 'date' | 'time' | 'datetime' | 'timestamp';
+
+/** The argument types that each function allows. With any other type, the result would depend on the session. */
+export const TEMPORAL_ARGUMENTS: Readonly<Record<string, readonly Moment[]>> = {
+  datediff: ['date', 'datetime'],
+  day: ['date', 'datetime'],
+  dayofmonth: ['date', 'datetime'],
+  dayofweek: ['date', 'datetime'],
+  dayofyear: ['date', 'datetime'],
+  hour: ['time', 'datetime'],
+  microsecond: ['time', 'datetime'],
+  minute: ['time', 'datetime'],
+  month: ['date', 'datetime'],
+  quarter: ['date', 'datetime'],
+  second: ['time', 'datetime'],
+  time_to_sec: ['time', 'datetime'],
+  to_days: ['date', 'datetime'],
+  to_seconds: ['date', 'datetime'],
+  unix_timestamp: ['timestamp'],
+  weekday: ['date', 'datetime'],
+  year: ['date', 'datetime'],
+  yearweek: ['date', 'datetime'],
+};
+
 /** The deterministic functions that MySQL allows in a partition function. */
 const ALLOWED: ReadonlySet<string> = new Set([
   'abs',
   'ceil',
   'ceiling',
-  'datediff',
-  'day',
-  'dayofmonth',
-  'dayofweek',
-  'dayofyear',
   'floor',
-  'hour',
-  'microsecond',
-  'minute',
   'mod',
-  'month',
-  'quarter',
-  'second',
-  'time_to_sec',
-  'to_days',
-  'to_seconds',
-  'unix_timestamp',
-  'weekday',
-  'year',
-  'yearweek',
+  ...Object.keys(TEMPORAL_ARGUMENTS),
 ]);
 
 const OPERATORS: ReadonlySet<string> = new Set(['+', '-', '*', 'div', '%']);

@@ -9,39 +9,34 @@ import { type Env, PeriodicTask, reportIfBug, type TableId } from '../../../base
 import { identityOf, sqlErrors, storedIds, type TableInfo } from '../../../engine/index.ts';
 import { type PdAdmin, PdError, type RuleGroupJson } from '../../../pd/index.ts';
 import type { Catalog, PlacementHook, SchemaEdit } from '../catalog/catalog.ts';
+import { allTables } from '../catalog/catalog-snapshot.ts';
 import { newestPolicies, type Policies, policyNamed, readPolicies } from '../catalog/policy-store.ts';
 import { groupIdOf, groupOf, hexRangeOf, policiesOf, TABLE_GROUPS } from './placed-table.ts';
 
-const LOOK_MS = 300_000;
+const RECONCILE_MS = 300_000;
 /** Concurrent DDL may force retries. Beyond this many, the periodic reconciliation takes over. */
 const MAX_TRIES = 8;
 /** The number of dropped tables and partitions in one request. */
 const MAX_REPORTED_RANGES = 4096;
 
-interface RuleChanges {
-  readonly groups: readonly RuleGroupJson[];
-  /** The ids of the rule groups to delete. */
-  readonly dropped: readonly string[];
-}
-
 export class PlacementSync implements PlacementHook {
   readonly #catalog: Catalog;
   /** Undefined with a single store, where policies are stored but have no effect. */
-  readonly #driver: PdAdmin | undefined;
+  readonly #pd: PdAdmin | undefined;
   readonly #rounds: PeriodicTask;
 
-  constructor(env: Pick<Env, 'timers'>, catalog: Catalog, driver: PdAdmin | undefined) {
+  constructor(env: Pick<Env, 'timers'>, catalog: Catalog, pd: PdAdmin | undefined) {
     this.#catalog = catalog;
-    this.#driver = driver;
+    this.#pd = pd;
     catalog.placement = this;
-    this.#rounds = new PeriodicTask({ timers: env.timers, intervalMs: LOOK_MS, round: () => this.#lookAtAll() });
+    this.#rounds = new PeriodicTask({ timers: env.timers, intervalMs: RECONCILE_MS, round: () => this.#reconcile() });
     // Reconcile at startup, because the data may come from a single-store server or a backup.
-    if (driver !== undefined) this.#rounds.startNow();
+    if (pd !== undefined) this.#rounds.startNow();
   }
 
   /** Whether there is a PD that places replicas. */
   get isEffective(): boolean {
-    return this.#driver !== undefined;
+    return this.#pd !== undefined;
   }
 
   /**
@@ -51,10 +46,7 @@ export class PlacementSync implements PlacementHook {
   async follow(schema: SchemaEdit): Promise<(() => Promise<void>) | undefined> {
     const { tables } = schema.touched;
     const before = [...tables.values()].flatMap((touched) => touched.before ?? []);
-    const ids = new Set(tables.keys());
-    const after = [...schema.databases().values()].flatMap((database) =>
-      [...database.tables.values()].filter(({ id }) => ids.has(id)),
-    );
+    const after = allTables(schema.databases()).filter(({ id }) => tables.has(id));
     const kept = new Set(after.flatMap(storedIds));
     const dropped = before.flatMap(storedIds).filter((id) => !kept.has(id));
     const updateRules = await this.#followRules(schema, before, after);
@@ -68,7 +60,7 @@ export class PlacementSync implements PlacementHook {
   #reportDropped(ids: readonly TableId[]): void {
     for (let at = 0; at < ids.length; at += MAX_REPORTED_RANGES) {
       const ranges = ids.slice(at, at + MAX_REPORTED_RANGES).map(hexRangeOf);
-      this.#driver?.ask({ kind: 'ranges-dropped', ranges }).catch(reportIfBug);
+      this.#pd?.ask({ kind: 'ranges-dropped', ranges }).catch(reportIfBug);
     }
   }
 
@@ -91,9 +83,9 @@ export class PlacementSync implements PlacementHook {
     policies: Policies,
   ): Promise<(() => Promise<void>) | undefined> {
     const groups = tables.flatMap((table) => groupOf(table, policies) ?? []);
-    if (this.#driver === undefined) return undefined;
+    if (this.#pd === undefined) return undefined;
     try {
-      if (groups.length > 0) await this.#driver.ask({ kind: 'change-rules', groups, isTrial: true });
+      if (groups.length > 0) await this.#pd.ask({ kind: 'change-rules', groups, isTrial: true });
     } catch (error) {
       if (!(error instanceof PdError)) throw error;
       throw error.kind === 'unavailable' ? sqlErrors.pdServerTimeout() : sqlErrors.placementPolicyCheck(error.message);
@@ -107,11 +99,13 @@ export class PlacementSync implements PlacementHook {
       for (let tries = 0; tries < MAX_TRIES; tries++) {
         const snapshot = await this.#catalog.reload();
         const policies = await newestPolicies(this.#catalog.storage);
-        const tables = this.#tables().filter((table) => identities.has(identityOf(table)));
+        const tables = allTables(this.#catalog.snapshot().databases).filter((table) =>
+          identities.has(identityOf(table)),
+        );
         const groups = tables.flatMap((table) => groupOf(table, policies) ?? []);
         const there = new Set(groups.map(({ group_id }) => group_id));
         const dropped = [...identities].map((identity) => `${TABLE_GROUPS}${identity}`).filter((id) => !there.has(id));
-        await this.#change({ groups, dropped });
+        await this.#change(groups, dropped);
         if ((await this.#catalog.reload()).version === snapshot.version) return;
       }
     } catch (error) {
@@ -120,24 +114,21 @@ export class PlacementSync implements PlacementHook {
     }
   }
 
-  #tables(): readonly TableInfo[] {
-    return [...this.#catalog.snapshot().databases.values()].flatMap(({ tables }) => [...tables.values()]);
-  }
-
-  async #change({ groups, dropped }: RuleChanges): Promise<void> {
+  /** `dropped` has the ids of the rule groups to delete. */
+  async #change(groups: readonly RuleGroupJson[], dropped: readonly string[]): Promise<void> {
     if (groups.length + dropped.length === 0) return;
     const gone = dropped.map((groupId) => ({ groupId }));
-    await this.#driver?.ask({ kind: 'change-rules', groups, dropped: gone });
+    await this.#pd?.ask({ kind: 'change-rules', groups, dropped: gone });
   }
 
-  async #lookAtAll(): Promise<void> {
-    const driver = this.#driver;
-    if (driver === undefined) return;
+  async #reconcile(): Promise<void> {
+    const pd = this.#pd;
+    if (pd === undefined) return;
     const { version } = await this.#catalog.reload();
     const policies = await newestPolicies(this.#catalog.storage);
-    const known = await driver.ask({ kind: 'rules', prefix: TABLE_GROUPS });
+    const known = await pd.ask({ kind: 'rules', prefix: TABLE_GROUPS });
     if (policies.size === 0 && known.length === 0) return;
-    const placed = this.#tables().filter((table) => policiesOf(table).length > 0);
+    const placed = allTables(this.#catalog.snapshot().databases).filter((table) => policiesOf(table).length > 0);
     const wanted = placed.flatMap((table) => groupOf(table, policies) ?? []);
     const texts = new Set(known.map((group) => JSON.stringify(group)));
     const groups = wanted.filter((group) => !texts.has(JSON.stringify(group)));
@@ -145,9 +136,9 @@ export class PlacementSync implements PlacementHook {
     const dropped = known.map(({ group_id }) => group_id).filter((id) => !ids.has(id));
     // The schema changed meanwhile, so this result is stale.
     if ((await this.#catalog.reload()).version !== version) return;
-    await this.#change({ groups: [], dropped });
+    await this.#change([], dropped);
     // Groups are sent separately, so that one that PD now rejects does not block the others.
-    for (const group of groups) await this.#change({ groups: [group], dropped: [] }).catch(ignoreRefusal);
+    for (const group of groups) await this.#change([group], []).catch(ignoreRefusal);
   }
 
   async close(): Promise<void> {

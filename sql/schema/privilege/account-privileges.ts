@@ -13,28 +13,7 @@ import type {
 import { type AccountNeed, type GuardedTable, type Need, NO_NEEDS } from '../../statement/required-privileges.ts';
 import { allPrivilegesAt, levelOf } from './grants.ts';
 import { ALL, GRANT_OPTION, isDynamicPrivilege, isStaticPrivilege } from './privilege-names.ts';
-
-type AccountKind =
-  | 'alter-user'
-  | 'create-role'
-  | 'create-user'
-  | 'drop-role'
-  | 'drop-user'
-  | 'grant'
-  | 'grant-proxy'
-  | 'grant-roles'
-  | 'rename-user'
-  | 'revoke'
-  | 'revoke-proxy'
-  | 'revoke-roles'
-  | 'set-default-role'
-  | 'set-password'
-  | 'set-role';
-
-type NeedsOf<K extends AccountKind> = (
-  statement: Extract<Statement, { readonly kind: K }>,
-  database: string | null,
-) => readonly Need[];
+import type { PrivilegeRules } from './privilege-rules.ts';
 
 function keyOf(name: AccountName): string | undefined {
   return name.kind === 'current-user' ? undefined : `${name.user}@${name.host.toLowerCase()}`;
@@ -100,7 +79,7 @@ function accountsOf(users: readonly UserSpecification[]): readonly AccountName[]
   return users.map(({ account }) => account);
 }
 
-export const accountStatementPrivileges: { readonly [K in AccountKind]: NeedsOf<K> } = {
+export const accountStatementPrivileges = {
   'create-user': ({ defaultRoles }) => {
     const creating: Need = { kind: 'global', anyOf: CREATE_USER, orOnSystem: 'INSERT' };
     return defaultRoles.length === 0 ? [creating] : [creating, { kind: 'role-admin', roles: defaultRoles.map(keyOf) }];
@@ -138,7 +117,7 @@ export const accountStatementPrivileges: { readonly [K in AccountKind]: NeedsOf<
   'revoke-roles': ({ roles, from }) => roleNeeds(roles, from),
   'grant-proxy': () => PROXY,
   'revoke-proxy': () => PROXY,
-};
+} satisfies Partial<PrivilegeRules>;
 
 type Granting = Pick<GrantPrivileges | RevokePrivileges, 'privileges'> & {
   readonly on: PrivilegeLevel;

@@ -3,7 +3,7 @@
  * All accounts are cached in memory. A version record signals other gateways to reload.
  */
 
-import { type Key, keyOf, keyToBytes, prefixRange, type ValueOrPromise } from '../../../base/index.ts';
+import { type Key, keyOf, keyToBytes, prefixRange } from '../../../base/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
 import { accountsVersionKey } from '../catalog/meta-keys.ts';
 import { changeKeys, type TransactionWriter } from '../catalog/metadata-transaction.ts';
@@ -273,19 +273,18 @@ export class AccountStore {
 
   /** Reads the accounts again if another server changed them. */
   async refresh(): Promise<void> {
-    const version: ValueOrPromise<Uint8Array | undefined> = this.#storage.getLatest(accountsVersionKey);
-    const bytes = await version;
+    const bytes = await this.#storage.getLatest(accountsVersionKey);
     const text = bytes === undefined ? '' : Buffer.from(bytes).toString('latin1');
     if (text !== this.#version) await this.reload();
   }
 
   /**
-   * Writes accounts, keyed by `user@host`, in one transaction. Undefined deletes one. `tell` is as in `changeKeys`.
+   * Writes accounts, keyed by `user@host`, in one transaction. Undefined deletes one. `writeLog` is as in `changeKeys`.
    * Throws TransactionError.
    */
   async change(
     changes: readonly (readonly [name: string, account: Account | undefined])[],
-    tell?: TransactionWriter,
+    writeLog?: TransactionWriter,
   ): Promise<void> {
     const version = String(await this.#storage.currentTs());
     const records = changes.map(([name, account]) => ({
@@ -295,7 +294,7 @@ export class AccountStore {
     await changeKeys(
       this.#storage,
       [...records, { key: accountsVersionKey, value: Buffer.from(version, 'latin1') }],
-      tell,
+      writeLog,
     );
     this.#storage.notices?.publish('settings');
     const accounts = new Map(this.#accounts);

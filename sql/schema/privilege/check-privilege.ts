@@ -70,20 +70,6 @@ export function checkPrivilege(need: Need, holder: Holder, store: AccountStore):
     case 'view':
       checkView(need, holder, store);
       break;
-    default:
-      checkAboutAccounts(need, holder, store);
-  }
-}
-
-function checkAboutAccounts(
-  need: Exclude<
-    Need,
-    { readonly kind: 'global' | 'everywhere' | 'database' | 'presence' | 'table' | 'columns' | 'routine' | 'view' }
-  >,
-  holder: Holder,
-  store: AccountStore,
-): void {
-  switch (need.kind) {
     case 'self':
       if (need.account !== accountName(holder.user, holder.host)) checkPrivilege(need.otherwise, holder, store);
       break;

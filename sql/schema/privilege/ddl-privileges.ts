@@ -14,6 +14,7 @@ import {
 } from '../../../parser/index.ts';
 import { databaseAt } from '../../statement/default-database.ts';
 import { type Need, NO_NEEDS } from '../../statement/required-privileges.ts';
+import type { PrivilegeRules } from './privilege-rules.ts';
 import {
   eachTable,
   eachVisibleTable,
@@ -23,12 +24,6 @@ import {
   unlessTemporary,
   wholeTables,
 } from './read-tables.ts';
-
-type DefinitionKind = DefinitionStatement['kind'];
-type NeedsOf<K extends DefinitionKind> = (
-  statement: Extract<DefinitionStatement, { readonly kind: K }>,
-  database: string | null,
-) => readonly Need[];
 
 function onDatabase(database: string, ...privileges: readonly string[]): readonly Need[] {
   return [{ kind: 'database', database, privileges }];
@@ -113,7 +108,7 @@ function alterProgramNeeds({ name, changes, definer }: AlterProgram, database: s
   return [...definerPrivileges(definer), ...names.flatMap((each) => onEvent(each, database))];
 }
 
-export const ddlPrivileges: { readonly [K in DefinitionKind]: NeedsOf<K> } = {
+export const ddlPrivileges: Pick<PrivilegeRules, DefinitionStatement['kind']> = {
   'create-database': ({ name }) => onDatabase(name.name, 'CREATE'),
   'alter-database': ({ name }, database) => onDatabase(databaseAt(name, database), 'ALTER'),
   'drop-database': ({ name }) => onDatabase(name.name, 'DROP'),

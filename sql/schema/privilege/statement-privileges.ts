@@ -17,14 +17,13 @@ import {
   updatePrivileges,
 } from './dml-privileges.ts';
 import { reloadsTls } from './other-statements.ts';
+import type { PrivilegeRules } from './privilege-rules.ts';
 import { eachTable, eachVisibleTable, wholeTables } from './read-tables.ts';
 import { setStatementPrivileges, VARIABLES } from './set-privileges.ts';
 import { showStatementPrivileges } from './show-privileges.ts';
 
 type Kind = Statement['kind'];
 type Of<K extends Kind> = Extract<Statement, { readonly kind: K }>;
-
-type NeedsOf<K extends Kind> = (statement: Of<K>, database: string | null) => readonly Need[];
 
 const anybody = (): readonly Need[] => NO_NEEDS;
 
@@ -82,7 +81,7 @@ function lockNeeds(tables: readonly TableName[], database: string | null): reado
 }
 
 /** One entry per kind: a statement without one does not compile. */
-const NEEDS: { readonly [K in Kind]: NeedsOf<K> } = {
+const NEEDS: PrivilegeRules = {
   // Queries and DML
   query: queryPrivileges,
   insert: insertPrivileges,

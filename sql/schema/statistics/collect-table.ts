@@ -38,7 +38,6 @@ export interface CollectOptions {
   readonly yieldPoint: YieldPoint;
 }
 
-/** TIMESTAMP values are compared as they are stored. */
 /** Only this many leading columns get statistics. */
 const MAX_COLUMNS = 256;
 /** A column whose declared length exceeds this (MEDIUMTEXT and above) may hold large values. */
@@ -92,6 +91,7 @@ async function countValues(
 ): Promise<CountedValues> {
   const { columns } = codec.table;
   const types = offsets.map((offset) => defined(columns[offset], 'an offset of the table').type);
+  // TIMESTAMP values are compared as they are stored, in UTC.
   const decoder = codec.decoder(offsets);
   const values = new ValueCounter();
   let nulls = 0;
@@ -134,8 +134,6 @@ async function histogramOf(
 }
 
 function combined(row: readonly Datum[], types: readonly FieldType[]): string {
-  const [only] = types;
-  if (only !== undefined && types.length === 1) return row[0] === null ? '\0' : valueKey(row[0] as Datum, only);
   let key = '';
   for (let i = 0; i < row.length; i++) {
     const value = row[i] as Datum;

@@ -28,8 +28,8 @@ const PAGE_ROWS = 100;
 const PAGE_BYTES = 128 << 10;
 /** The page size for rows that may be many megabytes each. */
 const FEW_ROWS = 8;
-const LOOKS = 200;
-const LOOK_ROWS = 64;
+const PROBES = 200;
+const PROBE_ROWS = 64;
 
 export interface RowSample {
   /** Pages of adjacent rows, in key order. */
@@ -147,7 +147,7 @@ interface Gap {
 }
 
 /** A key range that was read, and its number of rows. */
-interface Look {
+interface Probe {
   readonly from: Key;
   readonly to: Key;
   readonly rows: number;
@@ -194,12 +194,12 @@ class KeySpace {
   #origin = 0;
   /** The distance between the keys of two consecutive integers. */
   #step = 1;
-  readonly #looks: Look[] = [];
+  readonly #probes: Probe[] = [];
   readonly #gaps: Gap[] = [];
   /** The last rows. */
   tail: readonly KvPair[] = [];
   /** In key order. */
-  #parts: readonly Look[] | undefined;
+  #parts: readonly Probe[] | undefined;
 
   constructor(sampling: Sampling) {
     this.#sampling = sampling;
@@ -207,23 +207,23 @@ class KeySpace {
 
   async explore(): Promise<void> {
     const { range, reader, mayBeLarge } = this.#sampling;
-    const head = await readPage(this.#sampling, range.start, LOOK_ROWS);
-    const lookRows = mayBeLarge ? FEW_ROWS : LOOK_ROWS;
-    const scanner = reader.scan(range, { reverse: true, limit: lookRows });
-    const tail = [...(await firstPage(scanner, lookRows))].reverse();
+    const head = await readPage(this.#sampling, range.start, PROBE_ROWS);
+    const probeRows = mayBeLarge ? FEW_ROWS : PROBE_ROWS;
+    const scanner = reader.scan(range, { reverse: true, limit: probeRows });
+    const tail = [...(await firstPage(scanner, probeRows))].reverse();
     this.tail = tail;
     const [first, last] = [head[0], tail.at(-1)];
     if (first === undefined || last === undefined) return;
     this.#origin = commonLength(first.key, last.key);
     this.#step = 256 ** (this.#origin - first.key.length);
-    const start: Look = { from: first.key, to: (head.at(-1) as KvPair).key, rows: head.length };
-    const end: Look = { from: (tail[0] as KvPair).key, to: last.key, rows: tail.length };
-    this.#looks.push(start, end);
+    const start: Probe = { from: first.key, to: (head.at(-1) as KvPair).key, rows: head.length };
+    const end: Probe = { from: (tail[0] as KvPair).key, to: last.key, rows: tail.length };
+    this.#probes.push(start, end);
     this.#gaps.push({ from: start.to, to: end.from, densities: [this.#density(start), this.#density(end)] });
-    for (let i = 0; i < LOOKS; i++) {
+    for (let i = 0; i < PROBES; i++) {
       const widest = this.#mostDoubtful();
       if (widest === undefined) return;
-      await this.#lookInto(widest);
+      await this.#probeGap(widest);
     }
   }
 
@@ -231,7 +231,7 @@ class KeySpace {
    * Returns the rows per unit of distance. The last of n rows is n − 1 steps from the first, plus half a step if the
    * probe started before the first. A probe may cover no distance, so the result is capped at one row per integer.
    */
-  #density({ from, to, rows }: Look, before = 0): number {
+  #density({ from, to, rows }: Probe, before = 0): number {
     const covered = Math.max(this.#step, distance(from, to, this.#origin));
     return Math.min(Math.max(rows - 1 + before, rows / 2) / covered, 1 / this.#step);
   }
@@ -254,7 +254,7 @@ class KeySpace {
     return best;
   }
 
-  async #lookInto(at: number): Promise<void> {
+  async #probeGap(at: number): Promise<void> {
     const gap = this.#gaps[at] as Gap;
     const [low, high] = gap.densities;
     const middle = keyAlong(gap.from, gap.to, 0.25 + this.#sampling.random.float() / 2);
@@ -262,29 +262,29 @@ class KeySpace {
       this.#gaps.splice(at, 1);
       return;
     }
-    const page = await readPage(this.#sampling, middle, LOOK_ROWS);
+    const page = await readPage(this.#sampling, middle, PROBE_ROWS);
     const inside = page.filter(({ key }) => key < gap.to);
     // If the page extends beyond the gap, it covers the gap's whole upper part.
     const isEnd = inside.length < page.length || page.length === 0;
     const to = isEnd ? gap.to : (inside.at(-1) as KvPair).key;
-    const look: Look = { from: middle, to, rows: inside.length };
-    const density = this.#density(look, 0.5);
-    this.#looks.push(look);
+    const probe: Probe = { from: middle, to, rows: inside.length };
+    const density = this.#density(probe, 0.5);
+    this.#probes.push(probe);
     const before: Gap = { from: gap.from, to: middle, densities: [low, density] };
     const behind: Gap = { from: to, to: gap.to, densities: [density, high] };
     this.#gaps.splice(at, 1, before, ...(isEnd ? [] : [behind]));
   }
 
   get rows(): number {
-    const seen = this.#looks.reduce((sum, { rows }) => sum + rows, 0);
+    const seen = this.#probes.reduce((sum, { rows }) => sum + rows, 0);
     return Math.round(this.#gaps.reduce((sum, gap) => sum + this.#rowsIn(gap), seen));
   }
 
   /** Returns the approximate key of the n-th row. */
   keyOfRow(n: number): Key {
     this.#parts ??= [
-      ...this.#looks,
-      ...this.#gaps.map((gap): Look => ({ from: gap.from, to: gap.to, rows: this.#rowsIn(gap) })),
+      ...this.#probes,
+      ...this.#gaps.map((gap): Probe => ({ from: gap.from, to: gap.to, rows: this.#rowsIn(gap) })),
     ].sort((left, right) => (left.from < right.from ? -1 : left.from > right.from ? 1 : 0));
     let passed = 0;
     for (const { from, to, rows } of this.#parts) {

@@ -18,6 +18,7 @@ import {
 import { type Datum, identityOf, isOrderedIndex, type SqlMode, type TableInfo } from '../../../engine/index.ts';
 import { TransactionError } from '../../../tikv-lite/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
+import { decodeRecord, encodeRecord } from '../catalog/json-records.ts';
 import { collectedKey, tableCountKey, tableCounts } from '../catalog/meta-keys.ts';
 import { inTransaction } from '../catalog/metadata-transaction.ts';
 import { pagesOf } from '../catalog/range-scans.ts';
@@ -27,7 +28,7 @@ import { CollectedEstimates } from './collected-estimates.ts';
 import { type CollectedTable, decodeCollected, encodeCollected, keyTypeOf } from './collected-table.ts';
 import { DefaultEstimates } from './default-estimates.ts';
 import { StatementValues, type TableState } from './plan-values.ts';
-import { decodeCount, encodeCount, type TableCount } from './table-count.ts';
+import type { TableCount } from './table-count.ts';
 import { constantsOnly, type PlanValues, type TableEstimates } from './table-estimates.ts';
 import { summarize, summaryOf, type TableSummary } from './table-summary.ts';
 import { validateCollected, validateCount } from './valid-statistics.ts';
@@ -49,8 +50,8 @@ const RENEWAL_SHARE = 50;
  * stale.
  */
 const FILLING_SHARE = 0.01;
-const LOOKS = 10;
-const LOOK_MS = 50;
+const OBSERVATION_STEPS = 10;
+const OBSERVATION_STEP_MS = 50;
 /** The longest time that a collection is postponed during a load. */
 const FILLING_SECONDS = 60;
 /**
@@ -115,11 +116,11 @@ export class StatisticsManager {
 
   /** Reads the row counts. Tables without one are counted soon after `start`. */
   static async open(options: KeeperOptions): Promise<StatisticsManager> {
-    const keeper = new StatisticsManager(options);
+    const manager = new StatisticsManager(options);
     const { statistics } = options.catalog;
-    await keeper.reload();
-    statistics.onChange = () => keeper.#plan(FIRST_ROUND_MS);
-    return keeper;
+    await manager.reload();
+    statistics.onChange = () => manager.#plan(FIRST_ROUND_MS);
+    return manager;
   }
 
   /** Starts the background rounds. `isAutomatic` returns innodb_stats_auto_recalc. */
@@ -323,7 +324,7 @@ export class StatisticsManager {
     };
     await inTransaction(catalog.storage, (transaction) => {
       transaction.put(collectedKey(identity), encodeCollected(collected));
-      transaction.put(tableCountKey(table.id), encodeCount(count));
+      transaction.put(tableCountKey(table.id), encodeRecord(count));
     });
     this.#counts.set(table.id, count);
     this.#collected.set(identity, count);
@@ -400,7 +401,7 @@ export class StatisticsManager {
     const scanner = storage.snapshot(await storage.currentTs()).scan(tableCounts, {});
     for await (const page of pagesOf(scanner)) {
       for (const { value } of page) {
-        const { value: count, wasRepaired } = validateCount(decodeCount(value));
+        const { value: count, wasRepaired } = validateCount(decodeRecord(value));
         if (wasRepaired) this.#suspects.add(count.table);
         this.#counts.set(count.table, count);
         statistics.load(count.table, count.rows, count.changed);
@@ -423,14 +424,13 @@ export class StatisticsManager {
         changes.set(id, same);
     }
     if (changes.size === 0) return false;
-    const written: TableCount[] = [];
-    await inTransaction(catalog.storage, async (transaction) => {
-      written.length = 0;
+    const written = await inTransaction(catalog.storage, async (transaction) => {
+      const counts: TableCount[] = [];
       for (const [id, { rows, changed }] of changes) {
         const table = catalog.snapshot().tableById(id);
         if (table === undefined) continue;
         const value = isShared ? await transaction.get(tableCountKey(id)) : undefined;
-        const before = value === undefined ? this.#counts.get(id) : validateCount(decodeCount(value)).value;
+        const before = value === undefined ? this.#counts.get(id) : validateCount(decodeRecord(value)).value;
         const last = this.#collected.get(identityOf(table));
         const count: TableCount = {
           table: id,
@@ -442,9 +442,10 @@ export class StatisticsManager {
           claimed: before?.claimed,
           open: isOpen,
         };
-        transaction.put(tableCountKey(id), encodeCount(count));
-        written.push(count);
+        transaction.put(tableCountKey(id), encodeRecord(count));
+        counts.push(count);
       }
+      return counts;
     });
     this.#epoch++;
     for (const count of written) {
@@ -457,12 +458,8 @@ export class StatisticsManager {
   /** Deletes the counts and statistics of dropped tables. */
   async #forgetDropped(): Promise<void> {
     const { catalog } = this.#options;
-    const tables = new Set<number>();
-    const identities = new Set<number>();
-    for (const table of storedTables(catalog)) {
-      tables.add(table.id);
-      identities.add(identityOf(table));
-    }
+    const tables = new Set<number>(Array.from(storedTables(catalog), ({ id }) => id));
+    const identities = new Set<number>(Array.from(storedTables(catalog), identityOf));
     const gone = [...this.#counts.values()].filter(({ table }) => !tables.has(table) && this.#wasThere(table));
     if (gone.length === 0) return;
     await inTransaction(catalog.storage, (transaction) => {
@@ -518,7 +515,8 @@ export class StatisticsManager {
     const since = this.#fillingSince.get(tableId) ?? nowSeconds;
     const before = catalog.statistics.changes(tableId);
     const writers = catalog.metadataLocks.writersOf(tableId);
-    for (let look = 0; look < LOOKS && !this.#isClosed; look++) await pause(env.timers, LOOK_MS);
+    for (let step = 0; step < OBSERVATION_STEPS && !this.#isClosed; step++)
+      await pause(env.timers, OBSERVATION_STEP_MS);
     const rows = catalog.statistics.rows(tableId) ?? 0;
     const changed = catalog.statistics.changes(tableId) - before;
     const isGrowing = changed > 0 && changed > rows * FILLING_SHARE && nowSeconds - since < FILLING_SECONDS;
@@ -536,18 +534,20 @@ export class StatisticsManager {
   async #claim(table: TableInfo, nowSeconds: number): Promise<boolean> {
     const { catalog, isShared } = this.#options;
     if (!isShared) return true;
-    let isMine = false;
-    await inTransaction(catalog.storage, async (transaction) => {
+    return inTransaction(catalog.storage, async (transaction) => {
       const value = await transaction.get(tableCountKey(table.id));
       const count: TableCount =
         value === undefined
           ? { table: table.id, identity: identityOf(table), changed: 0, collected: 0 }
-          : validateCount(decodeCount(value)).value;
-      isMine = (count.claimed ?? 0) < nowSeconds && nowSeconds - count.collected >= RENEWAL_SECONDS;
-      if (!isMine) return;
-      transaction.put(tableCountKey(table.id), encodeCount({ ...count, claimed: nowSeconds + CLAIM_SECONDS }));
+          : validateCount(decodeRecord(value)).value;
+      const isMine = (count.claimed ?? 0) < nowSeconds && nowSeconds - count.collected >= RENEWAL_SECONDS;
+      if (isMine)
+        transaction.put(
+          tableCountKey(table.id),
+          encodeRecord<TableCount>({ ...count, claimed: nowSeconds + CLAIM_SECONDS }),
+        );
+      return isMine;
     });
-    return isMine;
   }
 
   #checkOpen(): void {

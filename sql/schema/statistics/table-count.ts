@@ -19,11 +19,3 @@ export interface TableCount {
   /** True if a server may have counted changes that it has not stored yet. */
   readonly open?: boolean | undefined;
 }
-
-export function encodeCount(count: TableCount): Uint8Array {
-  return Buffer.from(JSON.stringify(count), 'utf8');
-}
-
-export function decodeCount(value: Uint8Array): TableCount {
-  return JSON.parse(Buffer.from(value).toString('utf8')) as TableCount;
-}

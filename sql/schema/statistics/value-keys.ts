@@ -6,6 +6,7 @@
 import { readBinary, writeBinary } from '../../../base/index.ts';
 import { type Datum, encodeKeyDatum, type FieldType } from '../../../engine/index.ts';
 import { keyBound } from '../table/key-bounds.ts';
+import { commonLength } from './key-space.ts';
 
 const MAX_KEY_BYTES = 64;
 /** Enough characters to fill a key, because nearly every character has a weight of at least one byte. */
@@ -62,8 +63,7 @@ const COMPARED_BYTES = 6;
 export function positionBetween(key: string, low: string, high: string): number {
   if (key <= low) return 0;
   if (key >= high) return 1;
-  let at = 0;
-  while (at < low.length && low.charCodeAt(at) === high.charCodeAt(at)) at++;
+  const at = commonLength(low, high);
   const start = digits(low, at);
   const span = digits(high, at) - start;
   return span <= 0 ? 0.5 : Math.min(1, Math.max(0, (digits(key, at) - start) / span));

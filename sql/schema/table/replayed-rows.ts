@@ -53,7 +53,7 @@ export async function findRows(
     };
   }
   const unique = writer.codec.indexes.find(({ index }) => isKey(table, index) && hasAll(offsetsOf(index)));
-  if (unique !== undefined) return new UniqueFinder(session, writer, unique);
+  if (unique !== undefined) return uniqueFinder(session, writer, unique);
   return KeylessRowFinder.open(session, writer, images);
 }
 
@@ -75,21 +75,11 @@ function isKey({ columns }: TableInfo, index: IndexInfo): boolean {
   );
 }
 
-class UniqueFinder implements RowFinder {
-  readonly #session: WriteSession;
-  readonly #writer: TableWriter;
-  readonly #index: IndexCodec;
-
-  constructor(session: WriteSession, writer: TableWriter, index: IndexCodec) {
-    this.#session = session;
-    this.#writer = writer;
-    this.#index = index;
-  }
-
-  find(image: RowImage): ValueOrPromise<StoredRow | undefined> {
-    const { transaction, forUpdateTs, waitTimeoutMs, zone } = this.#session;
+function uniqueFinder(session: WriteSession, writer: TableWriter, index: IndexCodec): RowFinder {
+  const find: RowFinder['find'] = (image) => {
+    const { transaction, forUpdateTs, waitTimeoutMs, zone } = session;
     const row = image as readonly Datum[];
-    const key = this.#index.encodeKey(row, handleForUniqueKeys(this.#writer.codec, row, zone), zone);
+    const key = index.encodeKey(row, handleForUniqueKeys(writer.codec, row, zone), zone);
     const buffered = transaction.buffered(key);
     const value =
       buffered === undefined
@@ -98,11 +88,10 @@ class UniqueFinder implements RowFinder {
           )
         : (buffered ?? undefined);
     return chain(value, (entry) =>
-      entry === undefined ? undefined : this.#writer.read(this.#session, this.#index.decodeHandle(key, entry)),
+      entry === undefined ? undefined : writer.read(session, index.decodeHandle(key, entry)),
     );
-  }
-
-  changed(): void {}
+  };
+  return { find, changed: () => undefined };
 }
 
 /** Returns the columns that row events contain, in order. The hidden columns of functional indexes are excluded. */

@@ -24,7 +24,7 @@ import { tableCodec } from './table-codec.ts';
 const PAGE = 1_024;
 const TRANSACTION_BYTES = 16 << 20;
 /** The total time that startup waits for rows still locked by transactions that the crash interrupted. */
-const PATIENCE_MS = 1_000;
+const LOCK_WAIT_MS = 1_000;
 
 interface CountedTable {
   readonly table: TableInfo;
@@ -34,7 +34,7 @@ interface CountedTable {
 /** Call it before the first statement, and only if no other node uses the storage. */
 export async function resumeIds(catalog: Catalog, clock: Clock): Promise<void> {
   const { storage } = catalog;
-  const deadlineMs = clock.monotonicMs() + PATIENCE_MS;
+  const deadlineMs = clock.monotonicMs() + LOCK_WAIT_MS;
   const checkInterrupted = (): void => {
     if (clock.monotonicMs() > deadlineMs)
       throw new TransactionError(

@@ -3,7 +3,7 @@
 import { isPromise, type KeyRange, type KvPair, type ValueOrPromise } from '../../../base/index.ts';
 import { type EvaluationContext, recordRange, recordRanges, type TableInfo } from '../../../engine/index.ts';
 import { type Reader, type Scanner, type Storage, TransactionError } from '../../../tikv-lite/index.ts';
-import { firstPair } from '../catalog/range-scans.ts';
+import { firstPair, pagesOf } from '../catalog/range-scans.ts';
 
 type ScanOptions = Parameters<Reader['scan']>[1];
 
@@ -23,14 +23,10 @@ export async function eachPage(
   evaluation: Pick<EvaluationContext, 'checkInterrupted' | 'yieldIfDue'>,
   visit: (page: readonly KvPair[]) => ValueOrPromise<void>,
 ): Promise<void> {
-  try {
-    for (let page = await scanner.next(PAGE_PAIRS); page.length > 0; page = await scanner.next(PAGE_PAIRS)) {
-      await visit(page);
-      evaluation.checkInterrupted();
-      await evaluation.yieldIfDue?.();
-    }
-  } finally {
-    scanner.close();
+  for await (const page of pagesOf(scanner, PAGE_PAIRS)) {
+    await visit(page);
+    evaluation.checkInterrupted();
+    await evaluation.yieldIfDue?.();
   }
 }
 

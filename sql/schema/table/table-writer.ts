@@ -93,7 +93,6 @@ async function valueAt(transaction: Transaction, key: Key): Promise<Uint8Array |
 export class TableWriter {
   readonly table: TableInfo;
   readonly codec: TableCodec;
-  readonly #hasRowId: boolean;
   /** The table is temporary, so its changes are private and not logged. */
   readonly #isOwn: boolean;
   /** The table has indexes that other sessions write too. */
@@ -102,7 +101,6 @@ export class TableWriter {
   constructor(table: TableInfo) {
     this.table = table;
     this.codec = tableCodec(table);
-    this.#hasRowId = !table.pkIsHandle && !table.isCommonHandle;
     this.#isOwn = isTemporaryTable(table);
     const { indexes, arrays, texts } = this.codec;
     this.#hasSharedIndexes = !this.#isOwn && indexes.length + arrays.length + texts.length > 0;
@@ -206,7 +204,7 @@ export class TableWriter {
     const order = this.#nextOrder(session);
     const record = codec.recordKey(row.handle);
     const value = codec.encodeRow(row.values, zone);
-    if (this.#hasRowId) transaction.put(record, value, order);
+    if (this.codec.hasRowId) transaction.put(record, value, order);
     else if (transaction.insertUnlocked?.(record, value, order) !== undefined) throw isTaken(record);
     for (const { key, value, distinct } of row.entries) {
       if (!distinct) transaction.put(key, value);
@@ -264,7 +262,7 @@ export class TableWriter {
    */
   async copy(transaction: Transaction, row: StoredRow, zone: TimeZone): Promise<void> {
     const record = this.codec.recordKey(row.handle);
-    if (!this.#hasRowId && (await valueAt(transaction, record)) !== undefined) throw this.dupEntry(row, undefined);
+    if (!this.codec.hasRowId && (await valueAt(transaction, record)) !== undefined) throw this.dupEntry(row, undefined);
     transaction.put(record, this.codec.encodeRow(row.values, zone));
     for (const index of this.codec.indexes) await this.addEntry(transaction, index, row, zone);
     for (const entry of this.#arrayEntries(row, zone)) await this.#addEncoded(transaction, entry.index, row, entry);
@@ -357,19 +355,15 @@ export class TableWriter {
     if (this.codec.texts.length > 0) this.#replaceWords(transaction, before, after, zone);
   }
 
-  /** Deletes rows that are already locked, in batches. */
-  remove(session: WriteSession, rows: readonly StoredRow[]): ValueOrPromise<void> {
-    return this.#removeFrom(session, rows, 0);
-  }
-
-  #removeFrom(session: WriteSession, rows: readonly StoredRow[], first: number): ValueOrPromise<void> {
+  /** Deletes the already locked rows from position `first` on, in batches. */
+  remove(session: WriteSession, rows: readonly StoredRow[], first = 0): ValueOrPromise<void> {
     for (let at = first; at < rows.length; at += KEYS_PER_LOCK) {
       const next = at + KEYS_PER_LOCK;
       const some = rows.length <= KEYS_PER_LOCK ? rows : rows.slice(at, next);
       const removed = this.#removeTogether(session, some);
       if (next >= rows.length) return removed;
       const pending = isPromise(removed) ? removed : session.evaluation.yieldIfDue?.();
-      if (pending !== undefined) return pending.then(() => this.#removeFrom(session, rows, next));
+      if (pending !== undefined) return pending.then(() => this.remove(session, rows, next));
     }
   }
 
@@ -475,7 +469,7 @@ export class TableWriter {
   /** Returns the row's unique keys in index order, with the record key first. */
   uniqueKeys(row: NewRow): UniqueKey[] {
     const keys: UniqueKey[] = [];
-    if (!this.#hasRowId) keys.push({ key: this.codec.recordKey(row.handle), index: undefined });
+    if (!this.codec.hasRowId) keys.push({ key: this.codec.recordKey(row.handle), index: undefined });
     if (!this.codec.hasUniqueIndex) return keys;
     for (let i = 0; i < row.entries.length; i++) {
       const entry = row.entries[i] as IndexEntry;

@@ -18,7 +18,7 @@ export const KEYS_PER_LOCK = 256;
  * The maximum number of rows between yield checks. It starts lower, because checks or generated columns can make rows
  * slow.
  */
-const MAX_ROWS_PER_LOOK = 16;
+const MAX_ROWS_PER_CHECK = 16;
 
 export function checksForeignKeys(statement: StatementContext): boolean {
   const { value } = statement.variable('foreign_key_checks');
@@ -51,7 +51,7 @@ export class WriteSession {
   /** The statement's binlog metadata, if it overrides the session's. */
   #about: ChangeNotes['statement'];
   #steps = 0;
-  #rowsPerLook = 2;
+  #rowsPerCheck = 2;
 
   /** `goesOn` means that an earlier WriteSession has changed rows for the same statement. */
   constructor(statement: StatementContext, evaluation: EvaluationContext, locks: StatementLocks, goesOn = false) {
@@ -118,11 +118,11 @@ export class WriteSession {
    * `isSlow` means that a single row may take long.
    */
   pause(isSlow = false): Promise<void> | undefined {
-    if (++this.#steps < this.#rowsPerLook && !isSlow) return undefined;
+    if (++this.#steps < this.#rowsPerCheck && !isSlow) return undefined;
     this.#steps = 0;
     this.evaluation.checkInterrupted();
     const turn = this.evaluation.yieldIfDue?.();
-    this.#rowsPerLook = turn === undefined ? Math.min(2 * this.#rowsPerLook, MAX_ROWS_PER_LOOK) : 1;
+    this.#rowsPerCheck = turn === undefined ? Math.min(2 * this.#rowsPerCheck, MAX_ROWS_PER_CHECK) : 1;
     return turn;
   }
 

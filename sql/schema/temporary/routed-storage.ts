@@ -89,15 +89,7 @@ export class RoutedStorage implements Storage {
 
   snapshot(ts: Ts, reads?: ReadOptions): Snapshot {
     const main = this.#main.snapshot(ts, reads);
-    const reader = new RoutedReader(main, this.#own.snapshot(ts));
-    return {
-      ts,
-      hold: () => main.hold(),
-      get: (key) => reader.get(key),
-      batchGet: (keys, maxBytes) => reader.batchGet(keys, maxBytes),
-      scan: (range, options) => reader.scan(range, options),
-      select: (request) => reader.select(request),
-    };
+    return Object.assign(new RoutedReader(main, this.#own.snapshot(ts)), { ts, hold: () => main.hold() });
   }
 
   begin(startTs: Ts, options: TransactionOptions): Transaction {
@@ -148,7 +140,7 @@ export function changesCluster(transaction: Transaction): boolean {
   return !(transaction instanceof RoutedTransaction) || transaction.changesCluster;
 }
 
-class RoutedTransaction implements Transaction {
+class RoutedTransaction extends RoutedReader implements Transaction {
   readonly #main: Transaction;
   readonly #own: TemporaryTransaction;
   #marks: Mark[] = [];
@@ -156,6 +148,7 @@ class RoutedTransaction implements Transaction {
   #forgotten = 0;
 
   constructor(main: Transaction, own: TemporaryTransaction) {
+    super(main, own);
     this.#main = main;
     this.#own = own;
   }
@@ -194,22 +187,6 @@ class RoutedTransaction implements Transaction {
 
   currentReader(forUpdateTs: Ts): Reader {
     return new RoutedReader(this.#main.currentReader(forUpdateTs), this.#own);
-  }
-
-  get(key: Key): ValueOrPromise<Uint8Array | undefined> {
-    return this.#of(key).get(key);
-  }
-
-  batchGet(keys: readonly Key[], maxBytes?: number): ValueOrPromise<Map<Key, Uint8Array>> {
-    return this.#of(keys[0]).batchGet(keys, maxBytes);
-  }
-
-  scan(range: KeyRange, options: ScanOptions): Scanner {
-    return this.#of(range.start).scan(range, options);
-  }
-
-  select(request: DagSelect): DagStream | undefined {
-    return this.#of(request.ranges[0]?.start).select?.(request);
   }
 
   beginStatement(sessionKind?: number): StatementOrder {

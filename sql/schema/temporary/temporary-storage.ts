@@ -4,7 +4,7 @@
  * writes, so statements must finish reading before they write.
  */
 
-import type { Key, KeyRange, KvPair, Ts, ValueOrPromise } from '../../../base/index.ts';
+import type { Key, KeyRange, KvPair, Ts } from '../../../base/index.ts';
 import { NO_TS } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import {
@@ -112,7 +112,6 @@ class TreeReader implements Reader {
 
 export class TemporaryStorage implements Storage {
   readonly #tree: Tree = newKeyTree<Uint8Array>();
-  readonly #reader = new TreeReader(this.#tree);
   readonly #quota: MemoryQuota;
   /** The table that a key belongs to, for messages. */
   nameOf: (key: Key) => string = () => '';
@@ -129,18 +128,11 @@ export class TemporaryStorage implements Storage {
   }
 
   snapshot(ts: Ts): Snapshot {
-    const reader = this.#reader;
-    return {
-      ts,
-      hold: () => () => undefined,
-      get: (key) => reader.get(key),
-      batchGet: (keys) => reader.batchGet(keys),
-      scan: (range, options) => reader.scan(range, options),
-    };
+    return Object.assign(new TreeReader(this.#tree), { ts, hold: () => () => undefined });
   }
 
   begin(startTs: Ts, { mode }: Pick<TransactionOptions, 'mode'>): TemporaryTransaction {
-    return new TemporaryTransaction(this, this.#reader, startTs, mode);
+    return new TemporaryTransaction(this, this.#tree, startTs, mode);
   }
 
   getLatest(key: Key): Uint8Array | undefined {
@@ -180,22 +172,20 @@ export class TemporaryStorage implements Storage {
     const grownBytes = sizeOf(key, value) - sizeOf(key, before);
     if (grownBytes > 0 && this.#quota.usedBytes + grownBytes > this.#quota.limitBytes())
       throw sqlErrors.recordFileFull(this.nameOf(key));
-    this.#count(grownBytes);
-    if (value === undefined) this.#tree.delete(key);
-    else this.#tree.set(key, value);
+    this.#set(key, value, grownBytes);
     return before;
   }
 
   /** Restores a previous value, regardless of the quota. */
   restore(key: Key, before: Uint8Array | undefined): void {
-    this.#count(sizeOf(key, before) - sizeOf(key, this.#tree.get(key)));
-    if (before === undefined) this.#tree.delete(key);
-    else this.#tree.set(key, before);
+    this.#set(key, before, sizeOf(key, before) - sizeOf(key, this.#tree.get(key)));
   }
 
-  #count(bytes: number): void {
-    this.#usedBytes += bytes;
-    this.#quota.usedBytes += bytes;
+  #set(key: Key, value: Uint8Array | undefined, grownBytes: number): void {
+    if (value === undefined) this.#tree.delete(key);
+    else this.#tree.set(key, value);
+    this.#usedBytes += grownBytes;
+    this.#quota.usedBytes += grownBytes;
   }
 }
 
@@ -204,16 +194,15 @@ interface Replaced {
   readonly before: Uint8Array | undefined;
 }
 
-export class TemporaryTransaction implements Transaction {
+export class TemporaryTransaction extends TreeReader implements Transaction {
   readonly startTs: Ts;
   readonly mode: Transaction['mode'];
   readonly #storage: TemporaryStorage;
-  readonly #reader: Reader;
   #journal: Replaced[] = [];
 
-  constructor(storage: TemporaryStorage, reader: Reader, startTs: Ts, mode: Transaction['mode']) {
+  constructor(storage: TemporaryStorage, tree: Tree, startTs: Ts, mode: Transaction['mode']) {
+    super(tree);
     this.#storage = storage;
-    this.#reader = reader;
     this.startTs = startTs;
     this.mode = mode;
   }
@@ -227,19 +216,7 @@ export class TemporaryTransaction implements Transaction {
   }
 
   currentReader(): Reader {
-    return this.#reader;
-  }
-
-  get(key: Key): ValueOrPromise<Uint8Array | undefined> {
-    return this.#reader.get(key);
-  }
-
-  batchGet(keys: readonly Key[]): ValueOrPromise<Map<Key, Uint8Array>> {
-    return this.#reader.batchGet(keys);
-  }
-
-  scan(range: KeyRange, options: ScanOptions): Scanner {
-    return this.#reader.scan(range, options);
+    return this;
   }
 
   /** The order is irrelevant, because these changes are not written to the binlog. */

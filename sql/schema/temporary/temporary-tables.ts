@@ -4,8 +4,8 @@
  * foreign keys and do not appear in information_schema.
  */
 
-import type { Clock, DatabaseId, Key, Timers } from '../../../base/index.ts';
-import { type DatabaseInfo, recordRange, type TableInfo, tablePrefix } from '../../../engine/index.ts';
+import type { Clock, DatabaseId, Timers } from '../../../base/index.ts';
+import { type DatabaseInfo, recordRange, type TableInfo, tableIdOfKey } from '../../../engine/index.ts';
 import { Catalog } from '../catalog/catalog.ts';
 import { CatalogSnapshot, type ReferencingKey } from '../catalog/catalog-snapshot.ts';
 import { encodeCounter } from '../catalog/id-allocator.ts';
@@ -59,7 +59,7 @@ export class TemporaryTables {
   private constructor(storage: TemporaryStorage, catalog: Catalog) {
     this.storage = storage;
     this.catalog = catalog;
-    storage.nameOf = (key) => this.#nameOf(key);
+    storage.nameOf = (key) => catalog.snapshot().tableById(tableIdOfKey(key) ?? 0)?.name ?? '';
   }
 
   static async open(
@@ -71,12 +71,6 @@ export class TemporaryTables {
     first.put(nextGlobalIdKey, encodeCounter(BigInt(FIRST_TEMPORARY_ID)));
     first.commit();
     return new TemporaryTables(storage, await Catalog.open(storage, { ...env, keepsHistory: false }));
-  }
-
-  #nameOf(key: Key): string {
-    for (const { tables } of this.catalog.snapshot().databases.values())
-      for (const { id, name } of tables.values()) if (key.startsWith(tablePrefix(id))) return name;
-    return '';
   }
 
   /** Like `over`, and the permanent table `database.name` can be reached as `alias` although a temporary table hides it. */

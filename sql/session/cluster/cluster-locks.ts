@@ -13,6 +13,7 @@
 
 import { type Env, type Key, keyOf, pause, recoverWith, reportIfBug, type Ts } from '../../../base/index.ts';
 import { type Reader, type Storage, TransactionError } from '../../../tikv-lite/index.ts';
+import { decodeRecord, encodeRecord } from '../../schema/catalog/json-records.ts';
 import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
 import { decodeGateway, gatewayKey } from '../../schema/catalog/schema-records.ts';
 import type { SchemaSync } from '../../schema/catalog/schema-sync.ts';
@@ -129,7 +130,7 @@ export class ClusterLocks {
   async #claim(name: string, connectionId: number): Promise<boolean> {
     const { storage } = this.#options;
     const key = lockKey(name);
-    if (this.#isForeign(await storage.getLatest(key)) && (await this.#holderIn(await this.#now(), name)) !== null) {
+    if (this.#isForeign(await storage.getLatest(key)) && (await this.holder(name)) !== null) {
       return false;
     }
     let isTaken = false;
@@ -143,7 +144,7 @@ export class ClusterLocks {
         isTaken = this.#isForeign(stored) && (await this.#holderIn(transaction, name)) !== null;
         if (isTaken) return;
         const record: LockRecord = { gatewayId, registeredTs: `${registeredTs}`, connectionId };
-        transaction.put(key, Buffer.from(JSON.stringify(record)));
+        transaction.put(key, encodeRecord(record));
       });
     } catch (error) {
       this.#held.delete(name);
@@ -157,23 +158,19 @@ export class ClusterLocks {
   }
 
   #isForeign(stored: Uint8Array | undefined): boolean {
-    return stored !== undefined && decodeLock(stored).gatewayId !== this.#options.gateways.gatewayId;
-  }
-
-  async #now(): Promise<Reader> {
-    const { storage } = this.#options;
-    return storage.snapshot(await storage.currentTs());
+    return stored !== undefined && decodeRecord<LockRecord>(stored).gatewayId !== this.#options.gateways.gatewayId;
   }
 
   /** Returns the connection that holds the lock on any gateway, or null. */
   async holder(name: string): Promise<number | null> {
-    return this.#holderIn(await this.#now(), name);
+    const { storage } = this.#options;
+    return this.#holderIn(storage.snapshot(await storage.currentTs()), name);
   }
 
   async #holderIn(reader: Reader, name: string): Promise<number | null> {
     const stored = await reader.get(lockKey(name));
     if (stored === undefined) return null;
-    const { gatewayId, registeredTs, connectionId } = decodeLock(stored);
+    const { gatewayId, registeredTs, connectionId } = decodeRecord<LockRecord>(stored);
     if (gatewayId === this.#options.gateways.gatewayId && !this.#held.has(name)) return null;
     const gateway = await reader.get(gatewayKey(gatewayId));
     if (gateway === undefined || `${decodeGateway(gateway).registeredTs}` !== registeredTs) return null;
@@ -229,7 +226,7 @@ export class ClusterLocks {
     await inTransaction(storage, async (transaction) => {
       const stored = await transaction.get(lockKey(name));
       if (stored === undefined || this.#held.has(name)) return;
-      if (decodeLock(stored).gatewayId === gateways.gatewayId) transaction.delete(lockKey(name));
+      if (decodeRecord<LockRecord>(stored).gatewayId === gateways.gatewayId) transaction.delete(lockKey(name));
     });
   }
 
@@ -243,8 +240,4 @@ export class ClusterLocks {
     this.#held.clear();
     return hadLocks;
   }
-}
-
-function decodeLock(value: Uint8Array): LockRecord {
-  return JSON.parse(Buffer.from(value).toString()) as LockRecord;
 }

@@ -84,26 +84,14 @@ export interface GatewayParts {
 
 export class GatewayGroup {
   readonly #sync: SchemaSync;
-  readonly #processes: ProcessList;
-  readonly #replicas: ReplicaList;
-  readonly #members: ClusterMembers | undefined;
-  readonly #logs: Pick<ServerLogs, 'slow'>;
-  readonly #deadlocks: GatewayParts['deadlocks'];
-  readonly #clock: Clock;
-  readonly #setGlobal: GatewayParts['setGlobal'];
+  readonly #local: GatewayParts;
   /** By name, in the order in which they were set. */
   readonly #globals = new Map<string, string>();
   #lastLocalId = 0;
 
-  constructor(sync: SchemaSync, { processes, replicas, members, logs, deadlocks, clock, setGlobal }: GatewayParts) {
-    this.#deadlocks = deadlocks;
-    this.#clock = clock;
+  constructor(sync: SchemaSync, local: GatewayParts) {
     this.#sync = sync;
-    this.#processes = processes;
-    this.#replicas = replicas;
-    this.#members = members;
-    this.#logs = logs;
-    this.#setGlobal = setGlobal;
+    this.#local = local;
     sync.rpc.serve((body) => this.#answer(body as Question));
   }
 
@@ -122,7 +110,7 @@ export class GatewayGroup {
     for (let tries = 0; tries <= MAX_LOCAL_ID; tries++) {
       this.#lastLocalId = (this.#lastLocalId % MAX_LOCAL_ID) + 1;
       const id = this.#sync.serverId * SERVER_SHIFT + this.#lastLocalId * 2;
-      if (this.#processes.find(id) === undefined) return id;
+      if (this.#local.processes.find(id) === undefined) return id;
     }
     throw sqlErrors.conCountError();
   }
@@ -181,7 +169,7 @@ export class GatewayGroup {
   }
 
   /** Closes the replica's stale connections on other gateways. */
-  async tellOfReader({ uuid, serverId }: ReplicaIdentity): Promise<void> {
+  async announceReplica({ uuid, serverId }: ReplicaIdentity): Promise<void> {
     await this.#askAll({ kind: 'replica-moved', replica: { uuid, serverId } }, false);
   }
 
@@ -206,7 +194,7 @@ export class GatewayGroup {
 
   #take(name: string, value: string): void {
     this.#remember(name, value);
-    this.#setGlobal(name, value);
+    this.#local.setGlobal(name, value);
   }
 
   #remember(name: string, value: string): void {
@@ -215,7 +203,7 @@ export class GatewayGroup {
   }
 
   /** Propagates a SET GLOBAL. Resolves when every responding gateway has applied it. */
-  async tellGlobal(name: string, value: string): Promise<void> {
+  async broadcastGlobal(name: string, value: string): Promise<void> {
     this.#remember(name, value);
     await this.#askAll({ kind: 'set-global', name, value }, false);
   }
@@ -244,26 +232,26 @@ export class GatewayGroup {
   }
 
   #list(): readonly ProcessEntry[] {
-    const all = this.#processes.all().slice(0, MAX_LISTED);
+    const all = this.#local.processes.all().slice(0, MAX_LISTED);
     return all.map((process) => {
-      const entry = processEntry(this.#processes, process);
+      const entry = processEntry(this.#local.processes, process);
       return { ...entry, info: entry.info?.slice(0, MAX_LISTED_CHARACTERS) ?? null };
     });
   }
 
   async #slowStatements(): Promise<readonly SlowStatement[]> {
-    const newest = (await this.#logs.slow.statements()).slice(-MAX_SENT_SLOW_STATEMENTS);
+    const newest = (await this.#local.logs.slow.statements()).slice(-MAX_SENT_SLOW_STATEMENTS);
     return newest.map((entry) => ({ ...entry, text: entry.text.slice(0, MAX_LISTED_CHARACTERS) }));
   }
 
   #answer(question: Question): unknown {
+    const { processes, replicas, members, deadlocks, clock } = this.#local;
     if (question.kind === 'processes') return this.#list();
     if (question.kind === 'transactions')
-      return transactionReports(this.#processes.all(), this.#clock, question.options).slice(0, MAX_LISTED);
-    if (question.kind === 'deadlock') return this.#deadlocks.latest === undefined ? [] : [this.#deadlocks.latest];
-    if (question.kind === 'replicas') return this.#replicas.registered();
-    if (question.kind === 'reports')
-      return this.#members === undefined ? [] : Promise.all([this.#members.own(question.request)]);
+      return transactionReports(processes.all(), clock, question.options).slice(0, MAX_LISTED);
+    if (question.kind === 'deadlock') return deadlocks.latest === undefined ? [] : [deadlocks.latest];
+    if (question.kind === 'replicas') return replicas.registered();
+    if (question.kind === 'reports') return members === undefined ? [] : Promise.all([members.own(question.request)]);
     if (question.kind === 'slow-statements') return this.#slowStatements();
     if (question.kind === 'globals') return [...this.#globals];
     if (question.kind === 'set-global') {
@@ -271,10 +259,10 @@ export class GatewayGroup {
       return true;
     }
     if (question.kind === 'replica-moved') {
-      this.#replicas.moved(question.replica);
+      replicas.moved(question.replica);
       return true;
     }
-    const process = this.#processes.find(question.connectionId);
+    const process = processes.find(question.connectionId);
     process?.kill(question.target);
     return process !== undefined;
   }

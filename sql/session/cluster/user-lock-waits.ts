@@ -7,6 +7,7 @@
 import { type Env, keyOf, pause, recoverWith, reportIfBug } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { Reader, Storage } from '../../../tikv-lite/index.ts';
+import { encodeRecord, readRecord } from '../../schema/catalog/json-records.ts';
 import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
 import { gatewayKey } from '../../schema/catalog/schema-records.ts';
 import type { SchemaSync } from '../../schema/catalog/schema-sync.ts';
@@ -83,15 +84,14 @@ export class UserLockWaits {
       isDeadlock = added !== undefined && (await this.#closesCycle(transaction, waits, added));
       if (added !== undefined && isDeadlock) this.#own.delete(added.connectionId);
       else if (waits.length === 0) transaction.delete(WAITS_KEY);
-      else transaction.put(WAITS_KEY, Buffer.from(JSON.stringify(waits)));
+      else transaction.put(WAITS_KEY, encodeRecord(waits));
     });
     return !isDeadlock;
   }
 
   /** Returns the waits on other gateways, without those of gateways that have left the cluster. */
   async #foreignWaits(reader: Reader): Promise<readonly Wait[]> {
-    const stored = await reader.get(WAITS_KEY);
-    const waits = stored === undefined ? [] : (JSON.parse(Buffer.from(stored).toString()) as readonly Wait[]);
+    const waits = (await readRecord<readonly Wait[]>(reader, WAITS_KEY)) ?? [];
     const others = new Set(waits.map(({ gatewayId }) => gatewayId));
     others.delete(this.#options.gateways.gatewayId);
     for (const gatewayId of others) {

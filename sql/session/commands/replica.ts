@@ -9,13 +9,12 @@ import type { ReplicationCommand, ReplicationOption, ReplicationStatement } from
 import type { Transaction } from '../../../tikv-lite/index.ts';
 import { CHANNEL_FORMAT } from '../../schema/catalog/binlog-records.ts';
 import { hasReplicatedJob } from '../../schema/catalog/job-list.ts';
+import { decodeRecord, encodeRecord } from '../../schema/catalog/json-records.ts';
 import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
 import { scanAll } from '../../schema/catalog/range-scans.ts';
 import { movedTo } from '../../schema/catalog/replica-progress.ts';
 import {
-  decodeRecord,
   editChannel,
-  encodeRecord,
   FORMAT,
   fenced,
   globalFilterKey,

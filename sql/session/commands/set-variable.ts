@@ -232,7 +232,7 @@ async function store(
   alsoSetGlobally(globals, definition.name, value);
   // File paths are local to each server. All other global variables are propagated to every gateway.
   if (definition.name.endsWith('_file')) return;
-  await session.server.gateways?.tellGlobal(definition.name, variableText(value));
+  await session.server.gateways?.broadcastGlobal(definition.name, variableText(value));
 }
 
 /**

@@ -88,7 +88,7 @@ export async function dumpLog(session: Session, command: DumpCommand, open: () =
   session.process.reader = reader;
   replicas.startReading(session.process.connectionId, { ...identity, reader });
   // Errors are ignored, because an unreachable gateway cannot keep a dump connection alive.
-  gateways?.tellOfReader(identity).catch(reportIfBug);
+  gateways?.announceReplica(identity).catch(reportIfBug);
   try {
     await reader.read(binlog);
   } finally {

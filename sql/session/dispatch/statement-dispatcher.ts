@@ -283,7 +283,7 @@ export class StatementDispatcher implements StatementRunner {
     const { statement, source } = prepared;
     const { process, server } = this.#session;
     process.currentText = () => textWithValues(source, statement, parameters);
-    if (server.logs.hearsCommands) process.log.heard('Execute', process.currentText());
+    if (server.logs.logsCommands) process.log.heard('Execute', process.currentText());
     const traits = traitsOf(statement);
     if (traits.runsAs === 'command' || statement.kind === 'truncate-table') {
       this.unbound = parameters;

@@ -143,15 +143,16 @@ export class StatementSummaries {
     return summary;
   }
 
-  ofText(schema: string | null, text: Buffer, mode: ParserMode): StatementSummary {
-    return this.#ofText(schema, text, mode, MAX_KNOWN_TEXT_BYTES);
-  }
-
   ofPrepared(schema: string | null, text: Buffer, mode: ParserMode): StatementSummary {
-    return this.#ofText(schema, text, mode, MAX_KNOWN_PREPARED_BYTES);
+    return this.ofText(schema, text, mode, MAX_KNOWN_PREPARED_BYTES);
   }
 
-  #ofText(schema: string | null, text: Buffer, mode: ParserMode, maxKnownBytes: number): StatementSummary {
+  ofText(
+    schema: string | null,
+    text: Buffer,
+    mode: ParserMode,
+    maxKnownBytes = MAX_KNOWN_TEXT_BYTES,
+  ): StatementSummary {
     if (text.length > maxKnownBytes) return this.#ofDigest(schema, text, mode);
     const key = `${schema ?? ''}\0${text.toString('latin1')}`;
     // Every BEGIN and COMMIT gets here, so a hit does not reorder the cache.

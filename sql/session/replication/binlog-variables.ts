@@ -3,7 +3,7 @@
  * binlog writers, which is updated before the variables are.
  */
 
-import type { Ts } from '../../../base/index.ts';
+import type { Ts, ValueOrPromise } from '../../../base/index.ts';
 import { type Datum, GtidSet, sqlErrors } from '../../../engine/index.ts';
 import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
 import {
@@ -16,8 +16,9 @@ import {
   MARIADB_LOG,
   TAG_FORMAT,
 } from '../../schema/catalog/binlog-records.ts';
-import { encodeSlot, newSlot, slotKey, slotNames } from '../../schema/catalog/binlog-slots.ts';
+import { newSlot, slotKey, slotNames } from '../../schema/catalog/binlog-slots.ts';
 import { SessionKinds } from '../../schema/catalog/interned-settings.ts';
+import { encodeRecord } from '../../schema/catalog/json-records.ts';
 import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
 import { streamsOf, withMariaDbLog, withStreams } from '../../schema/catalog/side-logs.ts';
 import type { BinaryLog, LogPosition } from '../../statement/binary-log.ts';
@@ -125,7 +126,7 @@ function changeSlots(
   end: LogPosition,
 ): void {
   for (const name of before) if (!after.includes(name)) transaction.delete(slotKey(name));
-  for (const name of after) if (!before.includes(name)) transaction.put(slotKey(name), encodeSlot(newSlot(end)));
+  for (const name of after) if (!before.includes(name)) transaction.put(slotKey(name), encodeRecord(newSlot(end)));
 }
 
 function requireSlots(value: Datum | undefined): readonly string[] {
@@ -216,19 +217,12 @@ export class LogSettings {
   /** Changes the side logs. New ones start at this transaction's start timestamp. */
   async #changeSides(name: string, value: number): Promise<boolean> {
     const { serverUuid: uuid } = this.#binlog;
-    let executed = GtidSet.empty;
-    return this.#change(
-      (settings, after) => {
-        const place = { uuid, after, executed };
-        return name === 'binlog_streams'
-          ? withStreams(settings, place, value)
-          : withMariaDbLog(settings, place, value === 1);
-      },
-      undefined,
-      async (after) => {
-        ({ executed } = await this.#binlog.status(after));
-      },
-    );
+    return this.#change(async (settings, after) => {
+      const place = { uuid, after, executed: (await this.#binlog.status(after)).executed };
+      return name === 'binlog_streams'
+        ? withStreams(settings, place, value)
+        : withMariaDbLog(settings, place, value === 1);
+    });
   }
 
   /**
@@ -236,21 +230,18 @@ export class LogSettings {
    * position or dropped to match the settings.
    */
   async #change(
-    change: (settings: BinlogSettings, after: Ts) => BinlogSettings,
+    change: (settings: BinlogSettings, after: Ts) => ValueOrPromise<BinlogSettings>,
     end?: LogPosition,
-    prepare?: (after: Ts) => Promise<void>,
   ): Promise<boolean> {
-    let hasBegun = false;
-    await inTransaction(this.#storage, async (transaction) => {
+    const hasBegun = await inTransaction(this.#storage, async (transaction) => {
       const record = await transaction.get(binlogSettingsKey);
-      if (record === undefined) return;
-      hasBegun = true;
+      if (record === undefined) return false;
       const before = decodeBinlogSettings(record);
-      await prepare?.(transaction.startTs);
-      const settings = change(before, transaction.startTs);
+      const settings = await change(before, transaction.startTs);
       transaction.put(binlogSettingsKey, encodeBinlogRecord(settings));
       if (end !== undefined) changeSlots(transaction, requireSlots(before.slots), requireSlots(settings.slots), end);
       this.#apply(settings);
+      return true;
     });
     this.#storage.notices?.publish('settings');
     return hasBegun;

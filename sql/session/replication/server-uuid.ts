@@ -12,17 +12,15 @@ export async function serverUuid(storage: Storage, random: Random): Promise<stri
   if (stored !== undefined) return Buffer.from(stored).toString('latin1');
   const hex = Buffer.from(random.bytes(16)).toString('hex');
   // Version 4, variant 1 of RFC 9562.
-  let uuid = `${hex.slice(0, 8)}-${hex.slice(8, 12)}-4${hex.slice(13, 16)}-a${hex.slice(17, 20)}-${hex.slice(20)}`;
+  const uuid = `${hex.slice(0, 8)}-${hex.slice(8, 12)}-4${hex.slice(13, 16)}-a${hex.slice(17, 20)}-${hex.slice(20)}`;
   // Another server that is starting at the same time may have stored one first.
-  await inTransaction(storage, async (transaction) => {
+  return inTransaction(storage, async (transaction) => {
     const found = await transaction.get(KEY);
-    if (found !== undefined) {
-      uuid = Buffer.from(found).toString('latin1');
-      return;
-    }
+    if (found !== undefined) return Buffer.from(found).toString('latin1');
+
     transaction.put(KEY, Buffer.from(uuid, 'latin1'));
     // Only a new database has no UUID.
     storeInitialVersion(transaction);
+    return uuid;
   });
-  return uuid;
 }

@@ -7,24 +7,23 @@ import type { Storage } from '../../../tikv-lite/index.ts';
 import {
   type BinlogSlot,
   bytesAfter,
-  decodeSlot,
-  encodeSlot,
-  fileNumber,
   moveSlot,
   readSlots,
   type SlotReader,
   slotKey,
 } from '../../schema/catalog/binlog-slots.ts';
+import { decodeRecord, encodeRecord } from '../../schema/catalog/json-records.ts';
 import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
-import type { BinaryLog, LogPosition } from '../../statement/binary-log.ts';
+import type { BinaryLog } from '../../statement/binary-log.ts';
 import type { ProcessList } from '../monitoring/process-list.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
 import type { GlobalVariables } from '../variables/variable-store.ts';
+import { isAtOrAfter } from './channels/channel-status.ts';
 import type { ReplicaList } from './replica-list.ts';
 
 const INTERVAL_MS = 10_000;
 
-interface KeeperContext {
+interface TrackerContext {
   readonly env: Env;
   readonly globals: GlobalVariables;
   readonly processes: ProcessList;
@@ -32,20 +31,20 @@ interface KeeperContext {
 }
 
 export class SlotTracker {
-  readonly #server: KeeperContext;
+  readonly #server: TrackerContext;
   readonly #storage: Storage;
   readonly #binlog: BinaryLog;
   readonly #rounds: PeriodicTask;
   /** The number of unread bytes of each slot, as of the last round. */
   behindBytes: ReadonlyMap<string, number> = new Map();
 
-  constructor(server: KeeperContext, storage: Storage, binlog: BinaryLog) {
+  constructor(server: TrackerContext, storage: Storage, binlog: BinaryLog) {
     this.#server = server;
     this.#storage = storage;
     this.#binlog = binlog;
     const { timers } = server.env;
     // A round fails if the store is busy or there is no binlog node. The next round retries.
-    this.#rounds = new PeriodicTask({ timers, intervalMs: INTERVAL_MS, round: () => this.look() });
+    this.#rounds = new PeriodicTask({ timers, intervalMs: INTERVAL_MS, round: () => this.saveProgress() });
   }
 
   start(): void {
@@ -57,7 +56,7 @@ export class SlotTracker {
     await this.#rounds.untilIdle();
   }
 
-  async look(): Promise<void> {
+  async saveProgress(): Promise<void> {
     const hasSlots = this.#server.globals.get(requireVariable('binlog_slots')) !== '';
     const slots = new Map(hasSlots ? await readSlots(this.#storage) : []);
     if (slots.size === 0) {
@@ -81,7 +80,7 @@ export class SlotTracker {
       const { place } = reader;
       if (user === undefined || place.file === '') continue;
       const other = readers.get(user);
-      if (other === undefined || isInFront(place, other)) readers.set(user, { ...place, seconds: reader.seconds });
+      if (other === undefined || !isAtOrAfter(place, other)) readers.set(user, { ...place, seconds: reader.seconds });
     }
     return readers;
   }
@@ -89,19 +88,13 @@ export class SlotTracker {
   async #move(name: string, slot: BinlogSlot, reader: SlotReader): Promise<BinlogSlot> {
     const nowMs = this.#server.env.clock.nowMs();
     if (moveSlot(slot, reader, nowMs) === slot) return slot;
-    let moved = slot;
-    await inTransaction(this.#storage, async (transaction) => {
+    return inTransaction(this.#storage, async (transaction) => {
       const record = await transaction.get(slotKey(name));
       // The slot was dropped meanwhile.
-      if (record === undefined) return;
-      moved = moveSlot(decodeSlot(record), reader, nowMs);
-      transaction.put(slotKey(name), encodeSlot(moved));
+      if (record === undefined) return slot;
+      const moved = moveSlot(decodeRecord<BinlogSlot>(record), reader, nowMs);
+      transaction.put(slotKey(name), encodeRecord(moved));
+      return moved;
     });
-    return moved;
   }
-}
-
-function isInFront(left: LogPosition, right: LogPosition): boolean {
-  const [one, other] = [fileNumber(left.file), fileNumber(right.file)];
-  return one < other || (one === other && left.position < right.position);
 }

@@ -1,12 +1,12 @@
 /** Implements WAIT_FOR_EXECUTED_GTID_SET(), which polls this server's binlog until it contains the given GTIDs. */
 
-import type { Env } from '../../../base/index.ts';
+import { type Env, pause } from '../../../base/index.ts';
 import { type GtidSet, sqlErrors } from '../../../engine/index.ts';
 import type { BinaryLog } from '../../statement/binary-log.ts';
 import { MAX_WAIT_MS } from '../../statement/limits.ts';
 
 /** The polling interval. A wait for this server's own transactions rarely needs a second poll. */
-const LOOK_MS = 20;
+const POLL_MS = 20;
 
 /** Returns 0 once the GTIDs are executed, or 1 on timeout or KILL. A timeout of 0 means no limit. */
 export async function waitForGtids(
@@ -23,9 +23,7 @@ export async function waitForGtids(
   if (!executed.contains(gtids)) executed = (await binlog.status()).executed;
   while (!executed.contains(gtids)) {
     if (signal.aborted || clock.monotonicMs() >= endMs) return 1;
-    await new Promise<void>((resolve) => {
-      timers.after(LOOK_MS, resolve);
-    });
+    await pause(timers, POLL_MS);
     executed = binlog.written.executed;
   }
   return 0;

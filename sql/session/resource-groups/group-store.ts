@@ -2,7 +2,8 @@
 
 import { type Key, keyOf, prefixRange } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
-import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
+import type { Storage } from '../../../tikv-lite/index.ts';
+import { decodeRecord, encodeRecord, readRecord } from '../../schema/catalog/json-records.ts';
 import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
 import { scanAll } from '../../schema/catalog/range-scans.ts';
 import { MAX_RESOURCE_GROUPS, MAX_RUNAWAY_WATCHES } from './limits.ts';
@@ -137,12 +138,10 @@ export class GroupStore {
   }
 
   async #edit(change: (records: Records) => Records): Promise<void> {
-    let text = '';
-    await inTransaction(this.#storage, async (transaction: Transaction) => {
-      const record = await transaction.get(RECORDS_KEY);
-      const records = record === undefined ? NOTHING : (JSON.parse(Buffer.from(record).toString('utf8')) as Records);
-      text = JSON.stringify(change(records));
-      transaction.put(RECORDS_KEY, Buffer.from(text));
+    const text = await inTransaction(this.#storage, async (transaction) => {
+      const value = encodeRecord(change((await readRecord<Records>(transaction, RECORDS_KEY)) ?? NOTHING));
+      transaction.put(RECORDS_KEY, value);
+      return value.toString();
     });
     this.#storage.notices?.publish('settings');
     this.#take(text);
@@ -151,18 +150,16 @@ export class GroupStore {
   // ---- quotas ---------------------------------------------------------------------------------------------------------
 
   /** Publishes one gateway's demand, and returns the demands of all gateways. */
-  async exchange<T>(gateway: string, demand: T): Promise<ReadonlyMap<string, T>> {
-    const all = new Map<string, T>();
-    await inTransaction(this.#storage, async (transaction) => {
-      all.clear();
+  exchange<T>(gateway: string, demand: T): Promise<ReadonlyMap<string, T>> {
+    return inTransaction(this.#storage, async (transaction) => {
+      const all = new Map<string, T>();
       for (const { key, value } of await scanAll(transaction, prefixRange(keyOf(DEMAND_PREFIX)))) {
-        all.set(key.slice(DEMAND_PREFIX.length), JSON.parse(Buffer.from(value).toString('utf8')) as T);
+        all.set(key.slice(DEMAND_PREFIX.length), decodeRecord<T>(value));
       }
 
-      all.set(gateway, demand);
-      transaction.put(keyOf(DEMAND_PREFIX + gateway), Buffer.from(JSON.stringify(demand)));
+      transaction.put(keyOf(DEMAND_PREFIX + gateway), encodeRecord(demand));
+      return all.set(gateway, demand);
     });
-    return all;
   }
 
   async forgetDemands(gateways: readonly string[]): Promise<void> {

@@ -21,7 +21,7 @@ import { Share } from './share.ts';
 import { StatementGate } from './statement-gate.ts';
 
 const QUOTA_MS = 1000;
-const RUNAWAY_LOOK_MS = 50;
+const RUNAWAY_CHECK_MS = 50;
 /** The weight of a statement in COOLDOWN, relative to its group's. */
 const COOLED_WEIGHT = 1 / 16;
 
@@ -65,7 +65,7 @@ export class ResourceControl {
   /** The running statements whose group has a QUERY_LIMIT. */
   readonly #limited = new Map<LimitedProcess, QueryLimit & { readonly of: ResourceGroup }>();
   readonly #quotas: PeriodicTask;
-  #looks: PeriodicTask | undefined;
+  #runawayChecks: PeriodicTask | undefined;
   readonly #unitsBefore = new Map<string, number>();
 
   constructor(options: ResourceControlOptions) {
@@ -84,11 +84,10 @@ export class ResourceControl {
   }
 
   groupsChanged(): void {
-    const wasOn = this.isOn;
     this.isOn = !this.groups.isEmpty || this.gate.limit > 0;
     for (const [key, share] of this.#shares)
       this.#set(share, this.groups.find(key) ?? this.groups.find(DEFAULT_GROUP)!);
-    if (this.isOn && !wasOn && !this.#hasStarted && this.#options.isShared) {
+    if (this.isOn && !this.#hasStarted && this.#options.isShared) {
       this.#hasStarted = true;
       this.#quotas.start();
     }
@@ -131,10 +130,14 @@ export class ResourceControl {
     const { queryLimit } = group;
     if (queryLimit === undefined) return;
     this.#limited.set(process, { ...queryLimit, of: group });
-    if (this.#looks !== undefined) return;
+    if (this.#runawayChecks !== undefined) return;
     const { timers } = this.#options.env;
-    this.#looks = new PeriodicTask({ timers, intervalMs: RUNAWAY_LOOK_MS, round: () => this.#look() });
-    this.#looks.start();
+    this.#runawayChecks = new PeriodicTask({
+      timers,
+      intervalMs: RUNAWAY_CHECK_MS,
+      round: () => this.#checkRunaways(),
+    });
+    this.#runawayChecks.start();
   }
 
   end(process: LimitedProcess): void {
@@ -155,10 +158,10 @@ export class ResourceControl {
     this.#act(found.action, found.switchTo, group, process);
   }
 
-  #look(): void {
+  #checkRunaways(): void {
     if (this.#limited.size === 0) {
-      this.#looks?.close();
-      this.#looks = undefined;
+      this.#runawayChecks?.close();
+      this.#runawayChecks = undefined;
       return;
     }
     for (const [process, limit] of this.#limited) {
@@ -220,7 +223,7 @@ export class ResourceControl {
       units[share.name] = share.waiting.length > 0 ? taken * 2 + 1 : taken;
       this.#unitsBefore.set(share.name, share.units);
     }
-    if (limited.length === 0 || Object.keys(units).length === 0) return;
+    if (Object.keys(units).length === 0) return;
     const own: Demand = { atSeconds: Math.floor(this.#options.env.clock.nowMs() / 1000), units };
     const { address } = this.#options;
     const demands = await this.groups.exchange(address, own);
@@ -234,7 +237,7 @@ export class ResourceControl {
   }
 
   async close(): Promise<void> {
-    this.#looks?.close();
+    this.#runawayChecks?.close();
     this.#quotas.close();
     await this.#quotas.untilIdle();
   }

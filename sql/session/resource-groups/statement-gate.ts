@@ -4,7 +4,7 @@
  * open transaction, which may hold locks that running statements need.
  */
 
-import { isPromise, type ValueOrPromise } from '../../../base/index.ts';
+import { type ValueOrPromise, withFinally } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import { MAX_GATED_STATEMENTS } from './limits.ts';
 
@@ -13,10 +13,6 @@ export class StatementGate {
   limit = 0;
   #running = 0;
   readonly #waiting = new Set<() => void>();
-
-  get waitingCount(): number {
-    return this.#waiting.size;
-  }
 
   /**
    * Runs `work` once admitted, and holds the slot until it settles. `leaveEarly` receives a function that ends the
@@ -41,21 +37,10 @@ export class StatementGate {
 
   #run<T>(work: () => ValueOrPromise<T>): ValueOrPromise<T> {
     this.#running++;
-    let done: ValueOrPromise<T>;
-    try {
-      done = work();
-    } catch (error) {
-      this.#leave();
-      throw error;
-    }
-    if (isPromise(done)) return done.finally(() => this.#leave());
-    this.#leave();
-    return done;
-  }
-
-  #leave(): void {
-    this.#running--;
-    this.admit();
+    return withFinally(work, () => {
+      this.#running--;
+      this.admit();
+    });
   }
 
   /** Starts waiting statements while slots are free. Call it after raising the limit. */

@@ -167,7 +167,7 @@ export class HeldLocks implements OwnLocks {
         await lock.release();
         throw sqlErrors.queryInterrupted();
       }
-      for (const address of lock.heedless)
+      for (const address of lock.outdatedGateways)
         this.#session.warn(`Gateway ${address} runs an earlier version and ignores this lock`);
       return lock;
     } finally {

@@ -196,7 +196,7 @@ export class SessionProcess implements Process {
     this.clearQueryKill();
     status.questions++;
     env.timers.scheduler.noteRequest();
-    if (logs.hearsCommands && (command === 'Query' || command === 'Prepare')) {
+    if (logs.logsCommands && (command === 'Query' || command === 'Prepare')) {
       this.log.heard(command, trimmedText(text ?? NO_TEXT));
     }
   }

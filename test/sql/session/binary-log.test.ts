@@ -307,7 +307,7 @@ test('replication slots can be created, listed and dropped, and show the lag of 
   const client = await logIn('reader');
   client.send(dump(9, '@'));
   await client.receive();
-  await server.sql.slots?.look();
+  await server.sql.slots?.saveProgress();
   const [canal, reader] = await slots();
   assert.deepEqual([canal?.['late'], reader?.['late'], reader?.['IDLE_SECONDS']], [1, 0, 0]);
   assert.ok((server.sql.slots?.behindBytes.get('canal') ?? 0) > 0);

@@ -3,14 +3,14 @@
  * result. A statement that needs no change is logged as it was written.
  */
 
-import type { ColumnInfo, TableInfo } from '../../../../engine/index.ts';
+import type { TableInfo } from '../../../../engine/index.ts';
 import type * as ddl from '../../../../parser/index.ts';
 import { DefinitionEditor, nodesOfKind, quoteIdentifier, quoteQualified } from '../../../../parser/index.ts';
 import { bindRowExpression } from '../../../planning/binder/table-expression.ts';
 import type { JobRecorder } from '../../../schema/catalog/job-recorder.ts';
 import { valueText } from '../../../schema/partition/partition-value.ts';
 import { hasZonedDefault, tableInZone } from '../../../schema/table/zoned-default.ts';
-import { type DdlContext, evaluateConstant, type QualifiedName } from '../ddl-context.ts';
+import { type DdlContext, evaluateConstant, findNamed, type QualifiedName } from '../ddl-context.ts';
 import { withReferencedColumns } from '../foreign-key.ts';
 import { autoRandomText, columnLine, defaultParts, foreignKeyClause, showCreateTable } from '../show-create.ts';
 import { engineOf, isShownOption } from '../table-options.ts';
@@ -60,17 +60,13 @@ function isMysqlDefault({
   return parenthesised || (value.kind === 'call' ? value.name === 'now' : value.kind !== 'temporal');
 }
 
-function columnNamed(table: TableInfo, { name }: ddl.Identifier): ColumnInfo | undefined {
-  return table.columns.find((column) => column.name.toLowerCase() === name.toLowerCase());
-}
-
 function editOptions(editor: DefinitionEditor, node: ddl.CreateTable | ddl.AlterTable, table: TableInfo): void {
   const engine = `ENGINE=${engineOf(table)}`;
   editor.replace('obsolete-engine', engine);
   for (const option of optionsOf(node)) if (!isLoggedOption(option)) editor.omit(option);
   nameReferencedColumns(editor, node, table);
   for (const { name, options } of columnsOf(node)) {
-    const column = columnNamed(table, name);
+    const column = findNamed(table.columns, name.name);
     for (const option of options) {
       if (UNLOGGED_COLUMN_OPTIONS.has(option.kind)) editor.omit(option);
       // MySQL skips the comment, and a point-in-time restore executes it.
@@ -296,7 +292,7 @@ function editActions(editor: DefinitionEditor, node: ddl.AlterTable, change: Alt
   const following = node.actions.flatMap((action) => {
     if (action.kind === 'add-column') return editAddedColumn(editor, action.column, after);
     if (action.kind !== 'set-default') return [];
-    const column = columnNamed(after, action.column);
+    const column = findNamed(after.columns, action.column.name);
     const isPlain = action.parenthesised || (isMysqlDefault(action) && action.value.kind !== 'call');
     // Outside strict mode Shoal ignores DEFAULT '' of a TEXT column, which MySQL refuses here.
     const isAccepted = isPlain && column?.default.kind !== 'none';
@@ -321,7 +317,7 @@ function editAddedColumn(
   { name, options }: ddl.ColumnDefinition,
   after: TableInfo,
 ): string[] {
-  const column = columnNamed(after, name);
+  const column = findNamed(after.columns, name.name);
   if (column === undefined || !hasUnsafeDefault(column)) return [];
   for (const option of options) if (option.kind === 'default') editor.replace(option, '');
   return [`ALTER COLUMN ${quoteIdentifier(column.name)} SET ${defaultParts(column).join(' ')}`];

@@ -13,6 +13,7 @@ import { unverifiedChecks } from '../column-dependents.ts';
 import type { DdlContext } from '../ddl-context.ts';
 import { isSameType, sameStoredFormat } from '../stored-form.ts';
 import { engineOf } from '../table-options.ts';
+import { isVirtual } from './mysql-limits.ts';
 import { addedColumns, keptColumns } from './table-checks.ts';
 
 /** Returns whether the new columns or partitions make MySQL copy the table. ALTER TABLE then reports a row count. */
@@ -34,10 +35,6 @@ function partitionNames({ partitioning }: TableInfo): string {
   if (partitioning === undefined) return '';
   const { partitions, ...rules } = partitioning;
   return JSON.stringify([rules, partitions.map(({ name, values }) => [name, values])]);
-}
-
-function isVirtual({ generated }: ColumnInfo): boolean {
-  return generated?.stored === false;
 }
 
 /**

@@ -5,13 +5,12 @@
 
 import {
   type ColumnInfo,
-  type FieldType,
-  INTEGER_BYTES,
   type IndexColumn,
   type SqlError,
   sqlErrors,
   type TableInfo,
 } from '../../../../engine/index.ts';
+import { plainBytes } from '../../../schema/partition/mysql-format.ts';
 import { promotedKey } from '../../../schema/table/promoted-key.ts';
 import { isLongString } from '../index-definition.ts';
 import { engineOf, rowFormatOf } from '../table-options.ts';
@@ -148,47 +147,6 @@ function lengthBytes(column: ColumnInfo): number {
 /** The largest size of a value in the server's row buffer, which holds only a pointer to a BLOB. */
 function valueBytes(column: ColumnInfo): number {
   return isStoredAsBlob(column) ? 8 : plainBytes(column.type);
-}
-
-function plainBytes(type: FieldType): number {
-  const fractionBytes = Math.ceil(type.scale / 2);
-  switch (type.name) {
-    case 'tinyint':
-    case 'smallint':
-    case 'mediumint':
-    case 'int':
-    case 'bigint':
-      return INTEGER_BYTES[type.name];
-    case 'year':
-      return 1;
-    case 'float':
-      return 4;
-    case 'double':
-      return 8;
-    case 'decimal':
-      return digitBytes(type.length - type.scale) + digitBytes(type.scale);
-    case 'bit':
-      return Math.ceil(type.length / 8);
-    case 'date':
-      return 3;
-    case 'time':
-      return 3 + fractionBytes;
-    case 'timestamp':
-      return 4 + fractionBytes;
-    case 'datetime':
-      return 5 + fractionBytes;
-    case 'enum':
-      return type.elements.length < 256 ? 1 : 2;
-    case 'set':
-      return type.elements.length > 32 ? 8 : Math.ceil(type.elements.length / 8);
-    default:
-      return type.length * type.charset.maxBytes;
-  }
-}
-
-/** Nine decimal digits take four bytes. */
-function digitBytes(digits: number): number {
-  return Math.floor(digits / 9) * 4 + Math.ceil((digits % 9) / 2);
 }
 
 /** The largest size of an InnoDB record whose long columns are all stored off-page. */

@@ -9,13 +9,12 @@ import {
   sqlErrors,
   type TableInfo,
 } from '../../../../engine/index.ts';
-import { tableCodec } from '../../../schema/table/table-codec.ts';
-import { eachPage, scanRecords } from '../../../schema/table/table-scan.ts';
 import { hasZoneDependentRules } from '../../../schema/table/zone-dependence.ts';
 import { reportUnreplicable } from '../../../statement/compatibility.ts';
 import { hasExpressionDefault } from '../../dml/assigned-value.ts';
 import { columnsOfText } from '../column-dependents.ts';
 import type { DdlContext } from '../ddl-context.ts';
+import { scanRows } from '../scan-rows.ts';
 import { sameStoredFormat } from '../stored-form.ts';
 import { mysqlMayCopy } from './mysql-copies.ts';
 import { addedColumns, keptColumns } from './table-checks.ts';
@@ -177,16 +176,12 @@ export async function inspectRows(
 
 /** Reads those of the columns that hold dates from the first rows of the table. */
 async function firstDates(
-  { catalog: { storage }, statement: { evaluation } }: DdlContext,
+  context: DdlContext,
   table: TableInfo,
   columns: readonly ColumnInfo[],
 ): Promise<readonly (readonly Datum[])[]> {
-  const codec = tableCodec(table);
-  const decoder = codec.decoder(columns.flatMap(({ type, offset }) => (type.class === 'datetime' ? [offset] : [])));
-  const scanner = scanRecords(storage.snapshot(await storage.currentTs()), table, { limit: MAX_INSPECTED_ROWS });
+  const dates = columns.filter(({ type }) => type.class === 'datetime');
   const rows: (readonly Datum[])[] = [];
-  await eachPage(scanner, evaluation, (page) => {
-    for (const { key, value } of page) rows.push(decoder.decode(codec.handleOf(key), value, evaluation.timeZone));
-  });
+  await scanRows(context, table, dates, (page) => void rows.push(...page), { limit: MAX_INSPECTED_ROWS });
   return rows;
 }

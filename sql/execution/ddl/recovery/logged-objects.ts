@@ -21,7 +21,7 @@ import { prepareQuery } from '../../../planning/binder/prepare-query.ts';
 import {
   binlogSettingsKey,
   type DefinitionNote,
-  decodeBinlogSettings,
+  hasEventFormat,
   RECOVERY_FORMAT,
   type RowsNote,
   writeBinlogNote,
@@ -31,9 +31,9 @@ import { CatalogSnapshot } from '../../../schema/catalog/catalog-snapshot.ts';
 import { parseCounter } from '../../../schema/catalog/id-allocator.ts';
 import { autoIncrementKey } from '../../../schema/catalog/meta-keys.ts';
 import { tableInZone } from '../../../schema/table/zoned-default.ts';
-import type { ChangeNotes } from '../../../statement/binlog-metadata.ts';
 import type { ProgramInfo } from '../../../statement/program-info.ts';
 import { extensionStatements, extensionsOf } from '../compatibility/logged-extensions.ts';
+import type { DdlContext } from '../ddl-context.ts';
 import { showCreateProgram } from '../program-text.ts';
 import { columnLine, showCreateDatabase, showCreateTable, showCreateView, ttlText, typeText } from '../show-create.ts';
 import { tablesOf } from '../view-references.ts';
@@ -46,15 +46,6 @@ export interface RecoveredObjects {
   readonly programs?: readonly ProgramInfo[];
   /** Tables that a replica already has, with the same definition and no rows. */
   readonly refilled?: readonly TableInfo[];
-}
-
-/** The session that recovers the objects. */
-export interface RecoveringSession {
-  /** Undefined if the binlog is disabled. */
-  readonly changeNotes: ChangeNotes | undefined;
-  readonly connectionId: number;
-  /** It is used to find out whether the views are valid. */
-  readonly environment: PlanEnvironment;
 }
 
 type Definition = Omit<DefinitionNote, 'kind' | 'connectionId'>;
@@ -80,16 +71,16 @@ const DUMP_SETTINGS: DefinitionNote['variables'] = {
  */
 export async function logRecoveredObjects(
   schema: SchemaEdit,
-  { changeNotes, connectionId, environment }: RecoveringSession,
+  { statement: { changeNotes, evaluation }, environment }: DdlContext,
   objects: RecoveredObjects,
 ): Promise<readonly SqlError[]> {
   if (changeNotes === undefined || changeNotes.transaction?.isHidden === true) return [];
   const { transaction, snapshot } = schema;
-  const settings = await transaction.get(binlogSettingsKey);
-  if (settings !== undefined && (decodeBinlogSettings(settings).eventFormat ?? 1) < RECOVERY_FORMAT)
+  if (!hasEventFormat(await transaction.get(binlogSettingsKey), RECOVERY_FORMAT))
     throw sqlErrors.notSupportedYet('recovering tables before all binlog nodes are upgraded');
   const catalog = new CatalogSnapshot(snapshot.version, snapshot.since, schema.databases(), snapshot.virtualSchemas);
   const { databases = [], tables = [], programs = [], refilled = [] } = objects;
+  const connectionId = evaluation.session.connectionId();
   let order = 0;
   const add = (note: DefinitionNote | RowsNote): void => writeBinlogNote(transaction, ++order, note);
   const define = (definition: Definition): void => add({ kind: 'definition', connectionId, ...definition });

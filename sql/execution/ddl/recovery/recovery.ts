@@ -4,7 +4,7 @@
  * its old key ranges back, so no row is read or written.
  */
 
-import type { DatabaseId, Key, TableId, Ts } from '../../../../base/index.ts';
+import type { DatabaseId, TableId } from '../../../../base/index.ts';
 import { type DatabaseInfo, identityOf, type SqlError, sqlErrors, type TableInfo } from '../../../../engine/index.ts';
 import type { SchemaEdit } from '../../../schema/catalog/catalog.ts';
 import { encodeCounter } from '../../../schema/catalog/id-allocator.ts';
@@ -128,14 +128,11 @@ export class Recovery {
     const counter = autoIncrementKey(database.id, table.id);
     if (entry.nextId !== undefined) transaction.put(counter, encodeCounter(BigInt(entry.nextId) - 1n));
     transaction.delete(openCounterKey(counter));
-    const lastRowId = await this.#readAt(entry.ts, rowIdKey(before.databaseId, before.id));
+    const past = this.#context.catalog.storage.snapshot(entry.ts);
+    const lastRowId = await past.get(rowIdKey(before.databaseId, before.id));
     if (lastRowId !== undefined) transaction.put(rowIdKey(database.id, table.id), lastRowId);
     this.tables.push({ table, before, entry });
     return table;
-  }
-
-  async #readAt(ts: Ts, key: Key): Promise<Uint8Array | undefined> {
-    return await this.#context.catalog.storage.snapshot(ts).get(key);
   }
 
   /**
@@ -221,11 +218,10 @@ export class Recovery {
 
   /** Writes the binlog records. It is the last step of the change. */
   async log(objects: Omit<RecoveredObjects, 'programs'>): Promise<void> {
-    const { statement, environment, job } = this.#context;
-    const { changeNotes, evaluation } = statement;
-    job?.logAs({ statements: [] });
-    const session = { changeNotes, connectionId: evaluation.session.connectionId(), environment };
-    this.warnings.push(...(await logRecoveredObjects(this.#schema, session, { ...objects, programs: this.#programs })));
+    this.#context.job?.logAs({ statements: [] });
+    this.warnings.push(
+      ...(await logRecoveredObjects(this.#schema, this.#context, { ...objects, programs: this.#programs })),
+    );
   }
 }
 

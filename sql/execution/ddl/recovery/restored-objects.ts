@@ -127,7 +127,7 @@ export class ObjectRestore {
       try {
         const { items, ids } = await catalog.change((schema) => {
           const ids: number[] = [];
-          return { items: place(() => ids[ids.push(beginCopy(schema, owner)) - 1] as number), ids };
+          return { items: place(() => beginCopy(schema, owner, ids)), ids };
         });
         const rows = await this.#copyRows(contents, items);
         await this.#publish(backup, items, ids);

@@ -7,15 +7,11 @@
  * the client sends the password itself, inside TLS or encrypted with the server's RSA key.
  */
 
-import { hash, timingSafeEqual } from 'node:crypto';
-import { cryptSalt, SALT_BYTES, sha256Crypt } from './sha256-crypt.ts';
+import { timingSafeEqual } from 'node:crypto';
+import { cryptSalt, SALT_BYTES, sha256, sha256Crypt } from './sha256-crypt.ts';
 
 const DIGEST_CHARACTERS = 43;
 const ROUNDS_UNIT = 1000;
-
-function sha256(bytes: Uint8Array): Buffer {
-  return hash('sha256', bytes, 'buffer');
-}
 
 /** Returns SHA256(SHA256(password)), which the fast path compares against. */
 export function doubleDigest(password: Uint8Array): Buffer {

@@ -3,12 +3,10 @@
  * it sends SHA1(password) XOR SHA1(nonce ‖ SHA1(SHA1(password))).
  */
 
-import { createHash, timingSafeEqual } from 'node:crypto';
+import { hash, timingSafeEqual } from 'node:crypto';
 
 function sha1(...parts: readonly Uint8Array[]): Buffer {
-  const hash = createHash('sha1');
-  for (const part of parts) hash.update(part);
-  return hash.digest();
+  return hash('sha1', Buffer.concat(parts), 'buffer');
 }
 
 /** The authentication string of mysql.user for a password; empty for the empty password. */

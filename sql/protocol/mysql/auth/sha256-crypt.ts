@@ -33,7 +33,7 @@ export function cryptSalt(random: Uint8Array): Buffer {
   return salt;
 }
 
-function sha256(bytes: Uint8Array): Buffer {
+export function sha256(bytes: Uint8Array): Buffer {
   return hash('sha256', bytes, 'buffer');
 }
 

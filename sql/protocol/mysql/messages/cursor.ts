@@ -8,10 +8,10 @@ import type { Batch, Operator, SpillableRowBuffer } from '../../../../engine/ind
 import type { OkResult, ResultColumn } from '../../../statement/result.ts';
 import type { ResultWriter, SqlSession } from '../session-port.ts';
 import type { PacketBuffer } from '../wire/packet-buffer.ts';
-import { binaryWriter, writeBinaryRow } from './binary-row.ts';
+import { writeBinaryRow } from './binary-row.ts';
 import { encodedColumns } from './encoded-columns.ts';
 import type { ResultCharset } from './result-charset.ts';
-import { textWriter, type ValueWriter } from './text-row.ts';
+import type { ValueWriter } from './text-row.ts';
 
 export class Cursor {
   readonly #held: SpillableRowBuffer;
@@ -76,7 +76,7 @@ export class CursorWriter implements ResultWriter {
 
   columns(columns: readonly ResultColumn[]): void {
     this.resultColumns = columns;
-    this.#writers = encodedColumns(columns, this.#charset, textWriter, binaryWriter).binaryWriters;
+    this.#writers = encodedColumns(columns, this.#charset).binaryWriters;
     this.#held = this.#session.holdRows(columns.map((column) => column.type));
   }
 

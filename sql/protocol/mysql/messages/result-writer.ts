@@ -13,11 +13,11 @@ import { FLUSH_BYTES } from '../limits.ts';
 import type { EncodedRows, ResultWriter, RowFormat, SessionStateChange } from '../session-port.ts';
 import { Capability, Status } from '../wire/constants.ts';
 import type { PacketBuffer } from '../wire/packet-buffer.ts';
-import { binaryWriter, writeBinaryRow } from './binary-row.ts';
-import { type EncodedColumns, encodedColumns, writeColumns } from './encoded-columns.ts';
+import { writeBinaryRow } from './binary-row.ts';
+import { type EncodedColumns, encodedColumns } from './encoded-columns.ts';
 import { messageBytes, type ResultCharset } from './result-charset.ts';
 import { stateChangeBytes } from './state-changes.ts';
-import { textWriter, type ValueWriter, writeTextRow } from './text-row.ts';
+import { type ValueWriter, writeTextRow } from './text-row.ts';
 
 /** What the writer needs of its connection. */
 export interface ResponseOutput {
@@ -36,6 +36,8 @@ export interface ResponseOutput {
    */
   flush(): ValueOrPromise<void>;
 }
+
+export const EMPTY_OK: OkResult = { affectedRows: 0, lastInsertId: 0, warnings: 0, info: '' };
 
 const NO_WRITERS: readonly ValueWriter[] = [];
 
@@ -87,8 +89,8 @@ export class PacketResultWriter implements ResultWriter {
 
   /** Writes the definitions and their EOF without a column count, as in the response to COM_STMT_PREPARE. */
   definitions(columns: readonly ResultColumn[], extraStatus = 0): EncodedColumns {
-    const encoded = encodedColumns(columns, this.#output.resultCharset(), textWriter, binaryWriter);
-    if (!this.#isMetadataOptional() || this.#output.describesColumns()) writeColumns(this.#output.out, encoded);
+    const encoded = encodedColumns(columns, this.#output.resultCharset());
+    if (!this.#isMetadataOptional() || this.#output.describesColumns()) this.#output.out.packets(encoded.bytes);
     if ((this.#output.capabilities & Capability.DEPRECATE_EOF) === 0) this.eof(0, extraStatus);
     return encoded;
   }

@@ -12,7 +12,7 @@ export function stateChangeBytes(changes: readonly SessionStateChange[]): Buffer
     entries.u8(KIND[change.kind]);
     entries.lenencBytes(dataOf(change));
   }
-  return copyOf(entries);
+  return entries.takeCopy();
 }
 
 /** Sorts changes in the order in which MySQL reports them. */
@@ -39,11 +39,5 @@ function dataOf(change: SessionStateChange): Buffer {
     default:
       assertNever(change);
   }
-  return copyOf(data);
-}
-
-function copyOf(built: PacketBuffer): Buffer {
-  const bytes = Buffer.from(built.built());
-  built.release();
-  return bytes;
+  return data.takeCopy();
 }

@@ -18,12 +18,8 @@ import {
 const pool: Buffer[] = [];
 const streamPool: Buffer[] = [];
 
-function takeBuffer(): Buffer {
-  return pool.pop() ?? Buffer.allocUnsafeSlow(POOLED_BUFFER_BYTES);
-}
-
 /** Returns an unused buffer to its pool. Buffers of other sizes are left to the garbage collector. */
-function returnBuffer(buffer: Buffer): void {
+export function returnBuffer(buffer: Buffer): void {
   if (buffer.length === POOLED_BUFFER_BYTES && pool.length < POOLED_BUFFERS) pool.push(buffer);
   if (buffer.length === STREAM_BUFFER_BYTES && streamPool.length < POOLED_STREAM_BUFFERS) streamPool.push(buffer);
 }
@@ -102,7 +98,7 @@ export class PacketBuffer {
 
   #grow(bytes: number): void {
     if (this.buffer.length === 0 && bytes <= POOLED_BUFFER_BYTES) {
-      this.buffer = takeBuffer();
+      this.buffer = pool.pop() ?? Buffer.allocUnsafeSlow(POOLED_BUFFER_BYTES);
       return;
     }
     const size = Math.max(this.buffer.length * 2, this.position + bytes, POOLED_BUFFER_BYTES * 2);
@@ -117,6 +113,13 @@ export class PacketBuffer {
     return this.buffer.subarray(0, this.position);
   }
 
+  /** Returns a copy of the bytes built so far, and releases the buffer. */
+  takeCopy(): Buffer {
+    const bytes = Buffer.from(this.built());
+    this.release();
+    return bytes;
+  }
+
   /** Returns the buffer to the pool. Call it once the socket has copied the bytes. */
   release(): void {
     returnBuffer(this.buffer);
@@ -124,15 +127,11 @@ export class PacketBuffer {
   }
 
   /**
-   * True for a large buffer, which is worth pooling even if the socket holds it for a while. Call `giveBack`
+   * True for a large buffer, which is worth pooling even if the socket holds it for a while. Call `returnBuffer`
    * afterwards.
    */
   get isStream(): boolean {
     return this.buffer.length === STREAM_BUFFER_BYTES;
-  }
-
-  static giveBack(buffer: Buffer): void {
-    returnBuffer(buffer);
   }
 
   /** Gives up the buffer without pooling it, because the socket still references it. */

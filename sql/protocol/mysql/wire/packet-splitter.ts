@@ -22,7 +22,7 @@ export type SplitResult =
 const EMPTY = Buffer.alloc(0);
 
 export class PacketSplitter {
-  #maxPacketBytes: number;
+  maxPacketBytes: number;
   /** Unread input: `#chunk` from `#offset`, then `#more`. */
   #chunk: Buffer = EMPTY;
   #offset = 0;
@@ -44,11 +44,7 @@ export class PacketSplitter {
   checksSequence = true;
 
   constructor(maxPacketBytes: number) {
-    this.#maxPacketBytes = maxPacketBytes;
-  }
-
-  set maxPacketBytes(bytes: number) {
-    this.#maxPacketBytes = bytes;
+    this.maxPacketBytes = maxPacketBytes;
   }
 
   /** Unread bytes held. */
@@ -86,7 +82,7 @@ export class PacketSplitter {
       const total = this.#packetBytes + length;
       if (total > MAX_PACKET_BYTES + MAX_FRAME_PAYLOAD) return { kind: 'broken', sequence };
       const isLast = length < MAX_FRAME_PAYLOAD;
-      if (this.#tooLarge || total > this.#maxPacketBytes) {
+      if (this.#tooLarge || total > this.maxPacketBytes) {
         this.#beginSkip(length, sequence, total);
         continue;
       }

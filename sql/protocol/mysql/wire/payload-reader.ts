@@ -25,7 +25,8 @@ export class PayloadReader {
     return this.#bytes[this.#offset];
   }
 
-  #take(length: number): number {
+  /** Returns the offset of the skipped bytes. */
+  skip(length: number): number {
     const at = this.#offset;
     if (length < 0 || at + length > this.#bytes.length) {
       throw new MalformedPacketError(
@@ -36,47 +37,42 @@ export class PayloadReader {
     return at;
   }
 
-  /** Returns the offset of the skipped bytes. */
-  skip(length: number): number {
-    return this.#take(length);
-  }
-
   /** Tests a bit of a bitmap that was skipped at `offset`. */
   isBitSet(offset: number, bit: number): boolean {
     return (this.#bytes[offset + (bit >> 3)]! & (1 << (bit & 7))) !== 0;
   }
 
   u8(): number {
-    return this.#bytes[this.#take(1)] as number;
+    return this.#bytes[this.skip(1)] as number;
   }
 
   i8(): number {
-    return this.#bytes.readInt8(this.#take(1));
+    return this.#bytes.readInt8(this.skip(1));
   }
 
   u16(): number {
-    return this.#bytes.readUInt16LE(this.#take(2));
+    return this.#bytes.readUInt16LE(this.skip(2));
   }
 
   i16(): number {
-    return this.#bytes.readInt16LE(this.#take(2));
+    return this.#bytes.readInt16LE(this.skip(2));
   }
 
   u32(): number {
-    return this.#bytes.readUInt32LE(this.#take(4));
+    return this.#bytes.readUInt32LE(this.skip(4));
   }
 
   i32(): number {
-    return this.#bytes.readInt32LE(this.#take(4));
+    return this.#bytes.readInt32LE(this.skip(4));
   }
 
   u64(): bigint {
-    return this.#bytes.readBigUInt64LE(this.#take(8));
+    return this.#bytes.readBigUInt64LE(this.skip(8));
   }
 
   /** Reads eight bytes. Returns a number if that is exact, otherwise a bigint. */
   int64(unsigned: boolean): number | bigint {
-    const at = this.#take(8);
+    const at = this.skip(8);
     const high = unsigned ? this.#bytes.readUInt32LE(at + 4) : this.#bytes.readInt32LE(at + 4);
     const value = high * 2 ** 32 + this.#bytes.readUInt32LE(at);
     if (Number.isSafeInteger(value)) return value;
@@ -84,11 +80,11 @@ export class PayloadReader {
   }
 
   float(): number {
-    return this.#bytes.readFloatLE(this.#take(4));
+    return this.#bytes.readFloatLE(this.skip(4));
   }
 
   double(): number {
-    return this.#bytes.readDoubleLE(this.#take(8));
+    return this.#bytes.readDoubleLE(this.skip(8));
   }
 
   /** A length-encoded integer. Lengths beyond 2^53 cannot fit any packet and are malformed. */
@@ -107,7 +103,7 @@ export class PayloadReader {
 
   /** A view of the packet. */
   bytes(length: number): Buffer {
-    const at = this.#take(length);
+    const at = this.skip(length);
     return this.#bytes.subarray(at, at + length);
   }
 

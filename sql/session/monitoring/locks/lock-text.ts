@@ -14,6 +14,7 @@ import {
   tableIdOfKey,
   textFunction,
 } from '../../../../engine/index.ts';
+import type { CatalogSnapshot } from '../../../schema/catalog/catalog-snapshot.ts';
 import type { ReportedLock } from './transaction-reports.ts';
 
 /** The length of the LOCK_DATA column. */
@@ -33,14 +34,7 @@ export interface LockText {
   readonly data: string | null;
 }
 
-interface Databases {
-  readonly databases: ReadonlyMap<
-    string,
-    { readonly info: { readonly name: string }; readonly tables: { values(): Iterable<TableInfo> } }
-  >;
-}
-
-export function tablesById({ databases }: Databases): ReadonlyMap<number, NamedTable> {
+export function tablesById({ databases }: Pick<CatalogSnapshot, 'databases'>): ReadonlyMap<number, NamedTable> {
   const tables = new Map<number, NamedTable>();
   for (const { info: database, tables: own } of databases.values()) {
     for (const info of own.values()) tables.set(info.id, { database: database.name, info });

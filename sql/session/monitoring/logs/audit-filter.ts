@@ -24,13 +24,15 @@ function isSet(word: string, command: string): boolean {
   return word === 'set_option' && command === 'set_global';
 }
 
-export interface AuditSettings {
-  readonly policy: string;
-  readonly includeCommands: string;
-  readonly excludeCommands: string;
-  readonly includeAccounts: string;
-  readonly excludeAccounts: string;
-}
+export const AUDIT_SETTINGS = [
+  'audit_log_policy',
+  'audit_log_include_commands',
+  'audit_log_exclude_commands',
+  'audit_log_include_accounts',
+  'audit_log_exclude_accounts',
+] as const;
+
+export type AuditSettings = Readonly<Record<(typeof AUDIT_SETTINGS)[number], string>>;
 
 export class AuditFilter {
   readonly hasLogins: boolean;
@@ -42,23 +44,20 @@ export class AuditFilter {
   readonly #excludedAccounts: ReadonlySet<string>;
 
   constructor(settings: AuditSettings) {
-    const { policy, includeAccounts, excludeAccounts } = settings;
+    const policy = settings.audit_log_policy;
     this.#settings = settings;
     this.hasLogins = policy === 'ALL' || policy === 'LOGINS';
     this.hasStatements = policy === 'ALL' || policy === 'QUERIES';
-    this.#includedAccounts = new Set(wordsOf(includeAccounts));
-    this.#excludedAccounts = new Set(wordsOf(excludeAccounts));
+    this.#includedAccounts = new Set(wordsOf(settings.audit_log_include_accounts));
+    this.#excludedAccounts = new Set(wordsOf(settings.audit_log_exclude_accounts));
   }
 
   /** Returns whether a command is audited. SET GLOBAL is treated as the separate command `set_global`. */
   hasCommand(name: string, isGlobal: boolean): boolean {
-    return this.#has(name === 'set_option' && isGlobal ? 'set_global' : name);
-  }
-
-  #has(command: string): boolean {
+    const command = name === 'set_option' && isGlobal ? 'set_global' : name;
     const known = this.#commands.get(command);
     if (known !== undefined) return known;
-    const { includeCommands, excludeCommands } = this.#settings;
+    const { audit_log_include_commands: includeCommands, audit_log_exclude_commands: excludeCommands } = this.#settings;
     const isNamed = (list: string): boolean =>
       wordsOf(list).some((word) => word === command || KINDS[word]?.(command) === true || isSet(word, command));
     const has = (includeCommands === '' || isNamed(includeCommands)) && !isNamed(excludeCommands);

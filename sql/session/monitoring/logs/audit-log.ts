@@ -38,7 +38,7 @@ export interface AuditedConnection {
   readonly attributes: ReadonlyMap<string, string>;
 }
 
-type Told = Pick<AuditEvent, 'connection_id' | 'account' | 'login'>;
+type SessionFields = Pick<AuditEvent, 'connection_id' | 'account' | 'login'>;
 
 export class AuditLog {
   readonly #clock: Clock;
@@ -61,14 +61,14 @@ export class AuditLog {
     data: Readonly<Record<string, string>>,
     session?: LoggedSession,
   ): void {
-    this.#add({ class: 'audit', event, ...(session && told(session)), settings_data: data });
+    this.#add({ class: 'audit', event, ...(session && sessionFields(session)), settings_data: data });
   }
 
   connected(session: LoggedSession, { tls, errno, attributes }: AuditedConnection): void {
     this.#add({
       class: 'connection',
       event: 'connect',
-      ...told(session),
+      ...sessionFields(session),
       connection_data: {
         connection_type: tls ? 'ssl' : 'tcp/ip',
         status: errno,
@@ -79,14 +79,14 @@ export class AuditLog {
   }
 
   disconnected(session: LoggedSession): void {
-    this.#add({ class: 'connection', event: 'disconnect', ...told(session) });
+    this.#add({ class: 'connection', event: 'disconnect', ...sessionFields(session) });
   }
 
   ended(session: LoggedSession, { isPrepared, command, text, errno }: EndedStatement): void {
     this.#add({
       class: 'general',
       event: 'status',
-      ...told(session),
+      ...sessionFields(session),
       general_data: {
         command: isPrepared ? 'Execute' : 'Query',
         sql_command: command,
@@ -110,7 +110,7 @@ export class AuditLog {
   }
 }
 
-function told({ connectionId, account, user, host }: LoggedSession): Told {
+function sessionFields({ connectionId, account, user, host }: LoggedSession): SessionFields {
   return {
     connection_id: connectionId,
     account: { user: userOf(account), host: account.slice(account.lastIndexOf('@') + 1) },

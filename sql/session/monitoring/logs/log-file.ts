@@ -131,11 +131,6 @@ export class LogFile {
     await this.#close();
   }
 
-  async rotate(): Promise<void> {
-    await this.settle();
-    if (this.#file !== undefined) await this.#rotate(this.#file.path);
-  }
-
   /** Deletes the log and its rotated files. */
   async clear(): Promise<void> {
     await this.settle();
@@ -188,9 +183,5 @@ export class LogFile {
     } finally {
       await file.close();
     }
-  }
-
-  async close(): Promise<void> {
-    await this.reopen();
   }
 }

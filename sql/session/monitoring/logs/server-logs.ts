@@ -9,7 +9,7 @@ import { requireVariable } from '../../variables/variable-definition.ts';
 import type { GlobalVariables } from '../../variables/variable-store.ts';
 import { MAX_LOG_FILE_BYTES, MAX_LOG_TABLE_BYTES } from '../limits.ts';
 import type { ServerStatus } from '../server-status.ts';
-import { AuditFilter } from './audit-filter.ts';
+import { AUDIT_SETTINGS, AuditFilter, type AuditSettings } from './audit-filter.ts';
 import { type AuditedConnection, AuditLog } from './audit-log.ts';
 import { type GeneralCommand, GeneralLog } from './general-log.ts';
 import { LogFile } from './log-file.ts';
@@ -21,14 +21,6 @@ import type { StatementEnd } from './statement-end.ts';
 const ADMINISTRATION: ReadonlySet<string> = new Set([
   ...['alter_table', 'analyze', 'check', 'create_index', 'drop_index', 'optimize', 'repair'],
 ]);
-
-const AUDIT_SETTINGS = [
-  'audit_log_policy',
-  'audit_log_include_commands',
-  'audit_log_exclude_commands',
-  'audit_log_include_accounts',
-  'audit_log_exclude_accounts',
-] as const;
 
 export interface ServerLogsOptions {
   readonly env: Env;
@@ -59,7 +51,7 @@ export class ServerLogs {
   /** True if some log needs to be notified when a statement ends. */
   watchesEnds = false;
   /** True if the general log is on, and so needs every incoming command. */
-  hearsCommands = false;
+  logsCommands = false;
   readonly slow: SlowLog;
   readonly general: GeneralLog;
   readonly audit: AuditLog;
@@ -102,7 +94,7 @@ export class ServerLogs {
     this.general = new GeneralLog(env.clock, files[1], tables[1]);
     this.audit = new AuditLog(env.clock, auditFile);
     this.#files = [...files, ...tables];
-    this.#auditFilter = this.#readAuditFilter();
+    this.#auditFilter = new AuditFilter(this.#auditSettings());
     this.settingsChanged();
   }
 
@@ -133,25 +125,14 @@ export class ServerLogs {
     const isOn = !outputs.includes('NONE');
     this.#targets = { file: isOn && outputs.includes('FILE'), table: isOn && outputs.includes('TABLE') };
     this.#isSlowLogOn = isOn && globals.number('slow_query_log') === 1;
-    this.hearsCommands = isOn && globals.number('general_log') === 1;
+    this.logsCommands = isOn && globals.number('general_log') === 1;
     this.#auditSettingsChanged(session);
     this.watchesEnds = this.#isSlowLogOn || this.#auditFilter.hasStatements;
   }
 
-  #auditSettings(): Record<(typeof AUDIT_SETTINGS)[number], string> {
+  #auditSettings(): AuditSettings {
     const entries = AUDIT_SETTINGS.map((name) => [name, String(this.#globals.get(requireVariable(name)) ?? '')]);
-    return Object.fromEntries(entries) as Record<(typeof AUDIT_SETTINGS)[number], string>;
-  }
-
-  #readAuditFilter(): AuditFilter {
-    const settings = this.#auditSettings();
-    return new AuditFilter({
-      policy: settings.audit_log_policy,
-      includeCommands: settings.audit_log_include_commands,
-      excludeCommands: settings.audit_log_exclude_commands,
-      includeAccounts: settings.audit_log_include_accounts,
-      excludeAccounts: settings.audit_log_exclude_accounts,
-    });
+    return Object.fromEntries(entries) as AuditSettings;
   }
 
   /** Logs changes of the audit settings. Disabling the log is recorded as its last event. */
@@ -161,7 +142,7 @@ export class ServerLogs {
     if (text === this.#auditText) return;
     const wasOn = this.#auditText !== '' && this.#isAudited();
     this.#auditText = text;
-    this.#auditFilter = this.#readAuditFilter();
+    this.#auditFilter = new AuditFilter(settings);
     if (!wasOn && !this.#isAudited()) return;
     const event = !this.#isAudited() ? 'shutdown' : wasOn ? 'settings' : 'startup';
     this.audit.settings(event, settings, session);
@@ -174,7 +155,7 @@ export class ServerLogs {
   // ---- events ----
 
   connected(session: LoggedSession, connection: AuditedConnection): void {
-    if (this.hearsCommands) {
+    if (this.logsCommands) {
       const place = `on ${session.database ?? ''} using ${connection.tls ? 'SSL/TLS' : 'TCP/IP'}`;
       this.heard(session, 'Connect', `${session.user}@${session.host} ${place}`);
     }
@@ -185,12 +166,12 @@ export class ServerLogs {
 
   refused(session: LoggedSession, connection: AuditedConnection, message: string): void {
     this.#status.abortedConnects++;
-    if (this.hearsCommands) this.heard(session, 'Connect', message);
+    if (this.logsCommands) this.heard(session, 'Connect', message);
     if (this.#auditFilter.hasLogins) this.audit.connected(session, connection);
   }
 
   disconnected(session: LoggedSession): void {
-    if (this.hearsCommands) this.heard(session, 'Quit', '');
+    if (this.logsCommands) this.heard(session, 'Quit', '');
     if (this.#auditFilter.hasLogins && this.#auditFilter.hasAccount(session.account)) this.audit.disconnected(session);
   }
 

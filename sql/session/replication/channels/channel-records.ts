@@ -6,9 +6,10 @@
 import { type Key, type KeyRange, keyOf, prefixRange, type ValueOrPromise } from '../../../../base/index.ts';
 import type { Reader, Storage, Transaction } from '../../../../tikv-lite/index.ts';
 import { type JobLease, newEpoch } from '../../../schema/catalog/job-lease.ts';
+import { decodeRecord, encodeRecord } from '../../../schema/catalog/json-records.ts';
 import { inTransaction } from '../../../schema/catalog/metadata-transaction.ts';
 import { scanAll } from '../../../schema/catalog/range-scans.ts';
-import { decodeProgress, progressKey, putProgress, readProgress } from '../../../schema/catalog/replica-progress.ts';
+import { progressKey, putProgress, readProgress } from '../../../schema/catalog/replica-progress.ts';
 import type { LogPosition } from '../../../statement/binary-log.ts';
 import type { ReplicaProgress } from '../../../statement/replica-progress.ts';
 import type { FilterRules } from './replication-filter.ts';
@@ -84,14 +85,6 @@ export function preparedPrefix(channel: string): Key {
   return keyOf(`mshoal:replica:xa:${channel}\0`);
 }
 
-export function encodeRecord(record: Channel | ChannelReport | FilterRules): Buffer {
-  return Buffer.from(JSON.stringify(record));
-}
-
-export function decodeRecord<T extends Channel | ChannelReport | FilterRules>(value: Uint8Array): T {
-  return JSON.parse(Buffer.from(value).toString()) as T;
-}
-
 /** Returns all channels in the order of their names. */
 export async function readChannels(reader: Reader): Promise<readonly StoredChannel[]> {
   const found: StoredChannel[] = [];
@@ -124,7 +117,7 @@ export async function editChannel(
     });
     const [progress, channel] = keys.map((key) => values.get(key));
     const stored = progress &&
-      channel && { channel: decodeRecord<Channel>(channel), progress: decodeProgress(progress) };
+      channel && { channel: decodeRecord<Channel>(channel), progress: decodeRecord<ReplicaProgress>(progress) };
     const edited = await edit(stored, transaction);
     if (edited === null) for (const key of [...keys, reportKey(name)]) transaction.delete(key);
     else if (edited !== undefined) {

@@ -1,0 +1,17 @@
+/** Metadata records that are stored in the KV store as JSON in UTF-8. */
+
+import type { Key } from '../../../base/index.ts';
+import type { Reader } from '../../../tikv-lite/index.ts';
+
+export function encodeRecord<T>(record: T): Buffer {
+  return Buffer.from(JSON.stringify(record));
+}
+
+export function decodeRecord<T>(value: Uint8Array): T {
+  return JSON.parse(Buffer.from(value).toString()) as T;
+}
+
+export async function readRecord<T>(reader: Reader, key: Key): Promise<T | undefined> {
+  const value = await reader.get(key);
+  return value && decodeRecord<T>(value);
+}
