@@ -36,6 +36,7 @@ export { readUvarint, uvarintLength, writeUvarint } from './codec/varint.ts';
 export { lowerBound, partitionPoint } from './collections/binary-search.ts';
 export { Heap } from './collections/heap.ts';
 export { LruCache } from './collections/lru-cache.ts';
+export { appendTo, groupBy } from './collections/multimap.ts';
 export { loadConfig } from './config.ts';
 export { ConfigError } from './config-file.ts';
 export { counted } from './counted.ts';

@@ -3,11 +3,9 @@
  * `shoal_<folder>_<what>_<unit>`.
  */
 
-import { Counter, collectDefaultMetrics, Gauge, Histogram, type Metric, Registry } from 'prom-client';
+import { collectDefaultMetrics, Gauge, type Metric, Registry } from 'prom-client';
 import { monitorEventLoopDelay } from './env/real/event-loop-delay.ts';
 import type { ValueOrPromise } from './value-or-promise.ts';
-
-export type { Counter, Gauge, Histogram };
 
 export interface HistogramData {
   /** The upper bounds of the buckets, in ascending order. */
@@ -65,10 +63,6 @@ export class Metrics {
         gaugeOf(`lag_${name}_seconds`).set(delays.count === 0 ? 0 : read() / NANOSECONDS_PER_SECOND);
       delays.reset();
     };
-  }
-
-  counter(name: string, help: string, labelNames: readonly string[] = []): Counter {
-    return new Counter({ name, help, labelNames: [...labelNames], registers: [this.#registry] });
   }
 
   /** `read` is called when the metrics are scraped, so that counting costs nothing on hot paths. */
@@ -129,11 +123,6 @@ export class Metrics {
       get: async () => ({ name, help, type, aggregator: 'sum', values: await values() }),
     };
     this.#registry.registerMetric(metric as unknown as Metric);
-  }
-
-  /** `buckets` are in the unit that ends the metric name, usually seconds. */
-  histogram(name: string, help: string, buckets: readonly number[]): Histogram {
-    return new Histogram({ name, help, buckets: [...buckets], registers: [this.#registry] });
   }
 
   /** Also renders the metrics that `other` has now, except those whose names are taken. */

@@ -64,10 +64,6 @@ export class ByteReader {
     return this.#view.getBigUint64(this.#take(8), true);
   }
 
-  u64be(): bigint {
-    return this.#view.getBigUint64(this.#take(8));
-  }
-
   f64le(): number {
     return this.#view.getFloat64(this.#take(8), true);
   }
@@ -96,10 +92,6 @@ export class ByteReader {
     const value = this.uvarint();
     if (typeof value !== 'number') throw new AssertionError('varint is longer than 53 bits');
     return value;
-  }
-
-  uvarintBig(): bigint {
-    return BigInt(this.uvarint());
   }
 
   /** Reads a zigzag LEB128 varint. Returns a number if it is a safe integer, and a bigint otherwise. */

@@ -92,13 +92,6 @@ export class ByteWriter {
     return this;
   }
 
-  u64be(value: bigint): this {
-    this.#reserve(8);
-    this.#view.setBigUint64(this.#length, value);
-    this.#length += 8;
-    return this;
-  }
-
   f64le(value: number): this {
     this.#reserve(8);
     this.#view.setFloat64(this.#length, value, true);

@@ -57,7 +57,8 @@ export function invertBytes(encoded: string): string {
   return inverted;
 }
 
-function words(high: number, low: number): string {
+/** Encodes two unsigned 32-bit halves as 8 bytes, big-endian. */
+export function encodeUint64Halves(high: number, low: number): string {
   return String.fromCharCode(
     high >>> 24,
     (high >>> 16) & 255,
@@ -68,11 +69,6 @@ function words(high: number, low: number): string {
     (low >>> 8) & 255,
     low & 255,
   );
-}
-
-/** Encodes two unsigned 32-bit halves as 8 bytes, big-endian. */
-export function encodeUint64Halves(high: number, low: number): string {
-  return words(high, low);
 }
 
 export function readWord(encoded: string, at: number): number {
@@ -91,8 +87,8 @@ function checkLength(encoded: string, at: number): void {
 
 /** Encodes 0 ≤ value < 2^64 as 8 bytes, big-endian. */
 export function encodeUint64(value: number | bigint): string {
-  if (typeof value === 'number') return words(Math.floor(value / TWO_32), value >>> 0);
-  return words(Number((value >> 32n) & 0xffff_ffffn), Number(value & 0xffff_ffffn));
+  if (typeof value === 'number') return encodeUint64Halves(Math.floor(value / TWO_32), value >>> 0);
+  return encodeUint64Halves(Number((value >> 32n) & 0xffff_ffffn), Number(value & 0xffff_ffffn));
 }
 
 export function decodeUint64(encoded: string, at = 0): bigint {
@@ -112,10 +108,10 @@ export function decodeUint64Int(encoded: string, at = 0): number | bigint {
 export function encodeInt64(value: number | bigint): string {
   if (typeof value === 'number') {
     const high = Math.floor(value / TWO_32);
-    return words((high ^ SIGN_BIT) >>> 0, value >>> 0);
+    return encodeUint64Halves((high ^ SIGN_BIT) >>> 0, value >>> 0);
   }
   const bits = BigInt.asUintN(64, value);
-  return words((Number(bits >> 32n) ^ SIGN_BIT) >>> 0, Number(bits & 0xffff_ffffn));
+  return encodeUint64Halves((Number(bits >> 32n) ^ SIGN_BIT) >>> 0, Number(bits & 0xffff_ffffn));
 }
 
 /** Returns a number if the value is a safe integer, and a bigint otherwise. */
@@ -141,8 +137,8 @@ export function encodeDouble(value: number): string {
   scratch.setFloat64(0, value + 0);
   const high = scratch.getUint32(0);
   const low = scratch.getUint32(4);
-  if (high < SIGN_BIT) return words((high | SIGN_BIT) >>> 0, low);
-  return words(~high >>> 0, ~low >>> 0);
+  if (high < SIGN_BIT) return encodeUint64Halves((high | SIGN_BIT) >>> 0, low);
+  return encodeUint64Halves(~high >>> 0, ~low >>> 0);
 }
 
 export function decodeDouble(encoded: string, at = 0): number {

@@ -1,7 +1,6 @@
 /**
  * An in-memory `Disk`, whose files are lost when the process exits. Every write counts as synced, so `copy` returns the
- * state that a power failure would leave. Copies are cheap, because pages are copy-on-write. Preallocated space uses no
- * memory.
+ * state that a power failure would leave. Preallocated space uses no memory.
  */
 
 import { type Disk, DiskError, type DiskFile } from './env.ts';
@@ -10,41 +9,21 @@ const PAGE_BYTES = 8192;
 /** Returned for ranges that were never written. Callers do not modify the bytes that they read. */
 const ZEROS = new Uint8Array(1 << 20);
 
-interface Page {
-  readonly bytes: Uint8Array;
-  /** Identifies the file that may modify the page. Other files copy it first. */
-  readonly owner: object;
-}
-
 /** The serializable contents of a file: its size and its pages by number. Missing pages are all zeros. */
 export interface FileImage {
   readonly size: number;
   readonly pages: ReadonlyMap<number, Uint8Array>;
 }
 
-class MemoryFile {
+class MemoryFile implements FileImage {
   size = 0;
-  #pages = new Map<number, Page>();
-  /** Replaced on every copy, so that neither file owns the shared pages. */
-  #owner = {};
+  readonly pages = new Map<number, Uint8Array>();
 
-  copy(): MemoryFile {
-    const copy = new MemoryFile();
-    copy.size = this.size;
-    copy.#pages = new Map(this.#pages);
-    this.#owner = {};
-    return copy;
-  }
-
-  image(): FileImage {
-    return { size: this.size, pages: new Map([...this.#pages].map(([number, { bytes }]) => [number, bytes])) };
-  }
-
+  /** Copies the pages, because an image may be opened many times. */
   static of({ size, pages }: FileImage): MemoryFile {
     const file = new MemoryFile();
     file.size = size;
-    // No file owns these pages, because an image may be opened many times.
-    for (const [number, bytes] of pages) file.#pages.set(number, { bytes, owner: pages });
+    for (const [number, bytes] of pages) file.#writable(number).set(bytes);
     return file;
   }
 
@@ -55,8 +34,8 @@ class MemoryFile {
     for (let at = offset; at < end; ) {
       const inPage = at % PAGE_BYTES;
       const count = Math.min(PAGE_BYTES - inPage, end - at);
-      const page = this.#pages.get((at - inPage) / PAGE_BYTES);
-      if (page !== undefined) result.set(page.bytes.subarray(inPage, inPage + count), at - offset);
+      const page = this.pages.get((at - inPage) / PAGE_BYTES);
+      if (page !== undefined) result.set(page.subarray(inPage, inPage + count), at - offset);
       at += count;
     }
     return result;
@@ -64,7 +43,7 @@ class MemoryFile {
 
   #hasPages(offset: number, end: number): boolean {
     const first = Math.floor(offset / PAGE_BYTES);
-    for (const number of this.#pages.keys()) if (number >= first && number * PAGE_BYTES < end) return true;
+    for (const number of this.pages.keys()) if (number >= first && number * PAGE_BYTES < end) return true;
     return false;
   }
 
@@ -86,21 +65,17 @@ class MemoryFile {
     if (size < this.size) {
       const inPage = size % PAGE_BYTES;
       const last = (size - inPage) / PAGE_BYTES;
-      for (const number of this.#pages.keys()) if (number > last) this.#pages.delete(number);
-      if (inPage === 0) this.#pages.delete(last);
-      else if (this.#pages.has(last)) this.#writable(last).fill(0, inPage);
+      for (const number of this.pages.keys()) if (number > last) this.pages.delete(number);
+      if (inPage === 0) this.pages.delete(last);
+      else if (this.pages.has(last)) this.#writable(last).fill(0, inPage);
     }
     this.size = size;
   }
 
   #writable(number: number): Uint8Array {
-    const page = this.#pages.get(number);
-    if (page?.owner === this.#owner) return page.bytes;
-    // slice() would not do, because it does not copy a Buffer.
-    const bytes = new Uint8Array(PAGE_BYTES);
-    if (page !== undefined) bytes.set(page.bytes);
-    this.#pages.set(number, { bytes, owner: this.#owner });
-    return bytes;
+    const page = this.pages.get(number) ?? new Uint8Array(PAGE_BYTES);
+    this.pages.set(number, page);
+    return page;
   }
 }
 
@@ -116,14 +91,9 @@ export class MemoryDisk implements Disk {
 
   /** Returns a snapshot of all files. Locks are not copied. */
   copy(): MemoryDisk {
-    const copy = new MemoryDisk();
-    copy.#files = new Map([...this.#files].map(([path, file]) => [path, file.copy()]));
+    const copy = MemoryDisk.of(this.#files);
     for (const directory of this.#directories) copy.#directories.add(directory);
     return copy;
-  }
-
-  images(): ReadonlyMap<string, FileImage> {
-    return new Map([...this.#files].map(([path, file]) => [path, file.copy().image()]));
   }
 
   static of(images: ReadonlyMap<string, FileImage>): MemoryDisk {

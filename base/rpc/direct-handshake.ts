@@ -25,14 +25,14 @@ const MAX_PATH_BYTES = 256;
 /** Returns the next bytes, or undefined if the socket closes first. The rest stays in the socket. */
 function readBytes(socket: Socket, length: number): Promise<Buffer | undefined> {
   return new Promise((resolve) => {
-    const look = (): void => {
+    const poll = (): void => {
       const bytes = socket.read(length) as Buffer | null;
       if (bytes === null && !socket.destroyed && !socket.readableEnded) return;
-      socket.off('readable', look).off('end', look).off('close', look);
+      socket.off('readable', poll).off('end', poll).off('close', poll);
       resolve(bytes?.length === length ? bytes : undefined);
     };
-    socket.on('readable', look).on('end', look).on('close', look);
-    if (socket.destroyed) look();
+    socket.on('readable', poll).on('end', poll).on('close', poll);
+    if (socket.destroyed) poll();
   });
 }
 

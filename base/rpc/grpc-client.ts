@@ -5,6 +5,7 @@
 
 import { Client, connectivityState, Metadata } from '@grpc/grpc-js';
 import type { Clock, Timers } from '../env/env.ts';
+import type { Logger } from '../log.ts';
 import { ClientSecurity } from './client-security.ts';
 import { DeferredStream } from './deferred-stream.ts';
 import { DirectStreamsDefinition, openDirect } from './direct-handshake.ts';
@@ -35,6 +36,14 @@ import {
   type ServiceClient,
   type ServiceDefinition,
 } from './service.ts';
+
+/** What a component needs to call other processes of the cluster. */
+export interface RpcContext {
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly security?: RpcSecurity | undefined;
+  readonly logger?: Logger | undefined;
+}
 
 export interface GrpcChannelOptions {
   /** host:port */
@@ -146,15 +155,15 @@ export class GrpcChannel {
     return new Promise((resolve, reject) => {
       const refuse = (reason: string): void =>
         reject(new RpcError('unavailable', `no connection to ${this.address}: ${reason}`));
-      const look = (error?: Error): void => {
+      const poll = (error?: Error): void => {
         const state = channel.getConnectivityState(true);
         if (error !== undefined) refuse('timed out');
         else if (state === connectivityState.READY) resolve();
         else if (state === connectivityState.TRANSIENT_FAILURE) refuse('the connection attempt failed');
         else if (state === connectivityState.SHUTDOWN) refuse('closed');
-        else channel.watchConnectivityState(state, deadline, look);
+        else channel.watchConnectivityState(state, deadline, poll);
       };
-      look();
+      poll();
     });
   }
 

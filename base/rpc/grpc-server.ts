@@ -4,15 +4,11 @@
  */
 
 import type { Http2SecureServer, Http2Server, Settings } from 'node:http2';
+import type { Duplex } from 'node:stream';
 import {
   type ServiceDefinition as GrpcServiceDefinition,
-  type handleBidiStreamingCall,
-  type handleClientStreamingCall,
-  type handleServerStreamingCall,
   type handleUnaryCall,
   Server,
-  type ServerDuplexStream,
-  type ServerWritableStream,
   type sendUnaryData,
   status,
   type UntypedHandleCall,
@@ -187,8 +183,7 @@ export class GrpcServer {
   #handleWith(method: MethodDefinition, unguarded: AnyHandler, path: string): UntypedHandleCall {
     const handler = this.guard === undefined ? unguarded : guarded(this.guard, method, unguarded, path);
     if (!method.requestStream && !method.responseStream) return this.#unary(handler, path);
-    if (!method.requestStream) return serverStreaming(handler);
-    return method.responseStream ? bidirectional(handler) : clientStreaming(handler);
+    return streaming(method, handler);
   }
 
   #unary(handler: AnyHandler, path: string): handleUnaryCall<Message, Message> {
@@ -268,49 +263,22 @@ function onHttp2Server(server: Server, prepare: (created: Http2Server) => void):
   };
 }
 
-const serverStreaming =
-  (handler: AnyHandler): handleServerStreamingCall<Message, Message> =>
-  (call) => {
-    const stream = new GrpcStream(call as unknown as GrpcCall, { writable: call }, (error) => failStream(call, error));
-    closeWith(stream, call as unknown as GrpcCall);
-    handler(stream, call.request);
-  };
-
-const clientStreaming =
-  (handler: AnyHandler): handleClientStreamingCall<Message, Message> =>
-  (call, callback) => {
-    const stream = new GrpcStream(call as unknown as GrpcCall, { readable: call }, (error) =>
-      callback(statusOf(error)),
+function streaming({ requestStream, responseStream }: MethodDefinition, handler: AnyHandler): UntypedHandleCall {
+  return (untyped: unknown, callback?: Reply) => {
+    const call = untyped as GrpcCall & Duplex & { readonly request?: Message };
+    const sides = { readable: requestStream ? call : undefined, writable: responseStream ? call : undefined };
+    // A response stream emits the error instead of being destroyed. A destroyed stream sends no status, and the client
+    // would keep waiting for one.
+    const stream = new GrpcStream(call, sides, (error) =>
+      responseStream ? call.emit('error', statusOf(error)) : callback?.(statusOf(error)),
     );
-    closeWith(stream, call as unknown as GrpcCall);
-    handler(stream, (response: Message) => callback(null, response));
-  };
-
-const bidirectional =
-  (handler: AnyHandler): handleBidiStreamingCall<Message, Message> =>
-  (call) => {
-    const stream = new GrpcStream(call as unknown as GrpcCall, { readable: call, writable: call }, (error) =>
-      failStream(call, error),
+    call.on('cancelled', () =>
+      stream.closed(new RpcError('cancelled', 'the client cancelled the call or disconnected')),
     );
-    closeWith(stream, call as unknown as GrpcCall);
-    handler(stream);
+    call.on('error', (error) => stream.closed(error));
+    call.on('finish', () => stream.closed(undefined));
+    handler(stream, responseStream ? call.request : (response: Message) => callback?.(null, response));
   };
-
-/**
- * Emits an error instead of destroying the stream. A destroyed stream sends no status, and the client would keep
- * waiting for one.
- */
-function failStream(
-  call: ServerWritableStream<Message, Message> | ServerDuplexStream<Message, Message>,
-  error: RpcError,
-): void {
-  call.emit('error', statusOf(error));
-}
-
-function closeWith<In, Out>(stream: GrpcStream<In, Out>, call: GrpcCall): void {
-  call.on('cancelled', () => stream.closed(new RpcError('cancelled', 'the client cancelled the call or disconnected')));
-  call.on('error', (error) => stream.closed(error));
-  call.on('finish', () => stream.closed(undefined));
 }
 
 function statusOf(error: unknown): Error & { code: number; details: string } {

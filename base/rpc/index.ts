@@ -27,7 +27,7 @@ export * as pdpb from './generated/pdpb.ts';
 export * as raft_serverpb from './generated/raft_serverpb.ts';
 export * as tikvpb from './generated/tikvpb.ts';
 export * as tipb from './generated/tipb.ts';
-export { callOnce, GrpcChannel, type GrpcChannelOptions } from './grpc-client.ts';
+export { callOnce, GrpcChannel, type GrpcChannelOptions, type RpcContext } from './grpc-client.ts';
 export { GrpcServer } from './grpc-server.ts';
 export { addHealthService } from './health-service.ts';
 export { httpGet } from './http-get.ts';

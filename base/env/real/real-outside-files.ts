@@ -42,23 +42,15 @@ async function translate<T>(action: () => Promise<T>): Promise<T> {
 
 const READ = constants.O_RDONLY | (constants.O_NOFOLLOW ?? 0);
 
-class RegularFile implements SourceFile {
-  readonly #file: fs.FileHandle;
-
-  constructor(file: fs.FileHandle) {
-    this.#file = file;
-  }
-
-  async next(): Promise<Uint8Array | undefined> {
-    const { bytesRead, buffer } = await translate(() =>
-      this.#file.read(Buffer.allocUnsafe(CHUNK_BYTES), 0, CHUNK_BYTES),
-    );
-    return bytesRead === 0 ? undefined : buffer.subarray(0, bytesRead);
-  }
-
-  close(): Promise<void> {
-    return translate(() => this.#file.close());
-  }
+async function openRegular(path: string): Promise<SourceFile> {
+  const file = await fs.open(path, READ);
+  return {
+    next: async () => {
+      const { bytesRead, buffer } = await translate(() => file.read(Buffer.allocUnsafe(CHUNK_BYTES), 0, CHUNK_BYTES));
+      return bytesRead === 0 ? undefined : buffer.subarray(0, bytesRead);
+    },
+    close: () => translate(() => file.close()),
+  };
 }
 
 async function openRandomAccess(path: string): Promise<RandomAccessFile> {
@@ -78,43 +70,19 @@ async function openRandomAccess(path: string): Promise<RandomAccessFile> {
  * Reads a named pipe through a socket. A pipe can stay empty indefinitely, and a file read would block a thread of the
  * pool for that long.
  */
-class Pipe implements SourceFile {
-  readonly #socket: Socket;
-  readonly #pieces: AsyncIterator<Uint8Array>;
-
-  constructor(fd: number) {
-    this.#socket = new Socket({ fd, readable: true, writable: false });
-    this.#pieces = this.#socket[Symbol.asyncIterator]();
-  }
-
-  static async open(path: string): Promise<Pipe> {
-    return new Pipe(await promisify(openDescriptor)(path, READ | constants.O_NONBLOCK));
-  }
-
-  async next(): Promise<Uint8Array | undefined> {
-    const piece = await translate(() => this.#pieces.next());
-    return piece.done === true ? undefined : piece.value;
-  }
-
-  async close(): Promise<void> {
-    this.#socket.destroy();
-  }
+async function openPipe(path: string): Promise<SourceFile> {
+  const fd = await promisify(openDescriptor)(path, READ | constants.O_NONBLOCK);
+  const socket = new Socket({ fd, readable: true, writable: false });
+  const chunks: AsyncIterator<Uint8Array, undefined> = socket[Symbol.asyncIterator]();
+  return {
+    next: async () => (await translate(() => chunks.next())).value,
+    close: async () => void socket.destroy(),
+  };
 }
 
-class RealNewFile implements NewFile {
-  readonly #file: fs.FileHandle;
-
-  constructor(file: fs.FileHandle) {
-    this.#file = file;
-  }
-
-  append(bytes: Uint8Array): Promise<void> {
-    return translate(() => this.#file.appendFile(bytes));
-  }
-
-  close(): Promise<void> {
-    return translate(() => this.#file.close());
-  }
+async function create(path: string): Promise<NewFile> {
+  const file = await fs.open(path, 'wx', NEW_FILE_MODE);
+  return { append: (bytes) => translate(() => file.appendFile(bytes)), close: () => translate(() => file.close()) };
 }
 
 async function describe(path: string): Promise<OutsideFile> {
@@ -129,8 +97,8 @@ export const realOutsideFiles: OutsideFiles = {
   open: (path) =>
     translate(async () => {
       const { kind } = await describe(path);
-      return kind === 'pipe' ? Pipe.open(path) : new RegularFile(await fs.open(path, READ));
+      return kind === 'pipe' ? openPipe(path) : openRegular(path);
     }),
   openRandomAccess: (path) => translate(() => openRandomAccess(path)),
-  create: (path) => translate(async () => new RealNewFile(await fs.open(path, 'wx', NEW_FILE_MODE))),
+  create: (path) => translate(() => create(path)),
 };

@@ -58,7 +58,7 @@ function start(
   lifeline.on('data', () => {
     unansweredProbes = 0;
   });
-  const tell = (work: number): void => {
+  const send = (work: number): void => {
     const bytes = Buffer.alloc(4);
     bytes.writeUInt32LE(work);
     lifeline.write(bytes);
@@ -66,10 +66,10 @@ function start(
   return {
     processId: child.pid,
     connection: wrapSocket(child.stdio[LINK] as Socket),
-    interrupt: tell,
+    interrupt: send,
     probe: () => {
       unansweredProbes++;
-      tell(PROBE);
+      send(PROBE);
     },
     get unansweredProbes() {
       return unansweredProbes;

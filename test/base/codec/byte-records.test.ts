@@ -35,8 +35,8 @@ test('ByteWriter encodes varints, byte strings and fixed-width integers to the e
     '040708',
   );
   assert.equal(
-    written((w) => w.u16le(1).u32be(2).u64be(3n)),
-    '0100000000020000000000000003',
+    written((w) => w.u16le(1).u32be(2).u64le(3n)),
+    '0100000000020300000000000000',
   );
 });
 
@@ -61,7 +61,7 @@ test(`random values round-trip through ByteWriter and ByteReader (seed ${seed})`
         const reader = new ByteReader(writer.toBytes());
         for (const value of ints) {
           assert.equal(BigInt(reader.varint()), value);
-          assert.equal(reader.uvarintBig(), BigInt.asUintN(64, value));
+          assert.equal(BigInt(reader.uvarint()), BigInt.asUintN(64, value));
           assert.equal(reader.u64le(), BigInt.asUintN(64, value));
         }
         assert.deepEqual(new Uint8Array(reader.compactBytes()), bytes);
