@@ -1,15 +1,13 @@
 /** The public API of the placement driver (PD). */
 
+export type { AdminOperator, AdminQuestion, RuleChangeQuestion } from './client/admin-requests.ts';
 export type {
   AdminAnswer,
-  AdminOperator,
-  AdminQuestion,
   HexRange,
   HotRegionAnswer,
   PdAdmin,
   PlacementState,
   RegionAnswer,
-  RuleChangeQuestion,
   StoreAnswer,
 } from './client/pd-admin.ts';
 export {

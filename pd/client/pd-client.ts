@@ -55,8 +55,6 @@ export interface PdClient extends TimestampOracle, PdAdmin {
 
   /** Returns the region that contains a region key. */
   getRegion(regionKey: Key): Promise<RegionWithLeader | undefined>;
-  /** Returns the region before the one that contains `regionKey`. */
-  getPrevRegion(regionKey: Key): Promise<RegionWithLeader | undefined>;
   getRegionById(regionId: RegionId): Promise<RegionWithLeader | undefined>;
   /** Returns the regions that overlap a range of region keys, in key order. */
   scanRegions(range: KeyRange, limit: number): Promise<readonly RegionWithLeader[]>;

@@ -107,17 +107,17 @@ export class HotRegions {
   /** Records the traffic in a store heartbeat. Regions that the store leads but does not report count as idle. */
   heard({ storeId, flow }: StoreHeartbeat, regions: RegionTree): void {
     if (flow === undefined) return;
-    const told = new Set<RegionId>();
+    const reported = new Set<RegionId>();
     for (const region of flow.regions.slice(0, MAX_REGIONS_PER_STORE)) {
       const info = regions.get(region.regionId);
       if (info?.leader?.storeId !== storeId) continue;
-      told.add(region.regionId);
+      reported.add(region.regionId);
       this.#update(info, region, flow.intervalMs);
     }
     for (const { regionId, leader } of [...this.#regions.values()]) {
       const info = regions.get(regionId);
       if (info === undefined) this.#set(regionId, undefined);
-      else if (leader === storeId && !told.has(regionId)) this.#update(info, NO_FLOW, flow.intervalMs);
+      else if (leader === storeId && !reported.has(regionId)) this.#update(info, NO_FLOW, flow.intervalMs);
     }
   }
 

@@ -17,14 +17,8 @@ export interface RegionWithLeader {
 }
 
 /** The statistics from the last heartbeat of a region. They are zero before the first heartbeat. */
-export interface RegionStatistics {
-  readonly approximateBytes: number;
-  readonly approximateKeys: number;
-  /** Measured between the last two heartbeats. */
-  readonly bytesWritten: number;
-  readonly bytesRead: number;
-  readonly downPeers: RegionHeartbeat['downPeers'];
-  readonly pendingPeers: readonly PeerDescriptor[];
+export interface RegionStatistics
+  extends Omit<RegionHeartbeat, 'region' | 'leader' | 'term' | 'keysWritten' | 'keysRead'> {
   /** True if an operator is running for the region. */
   readonly isScheduling: boolean;
 }
@@ -163,4 +157,9 @@ export class PdError extends Error {
     super(message);
     this.kind = kind;
   }
+}
+
+/** Rejects a request that PD cannot accept. */
+export function refuse(message: string): never {
+  throw new PdError('invalid-value', message);
 }

@@ -10,7 +10,7 @@
  * were uncommitted in its log.
  */
 
-import type { Key, KeyRange, RegionId, StoreId } from '../../base/index.ts';
+import { groupBy, type Key, type KeyRange, type RegionId, type StoreId } from '../../base/index.ts';
 import { unheardInfo } from '../cluster/region-info.ts';
 import { RegionTree } from '../cluster/region-tree.ts';
 import type { Region } from '../protocol/meta.ts';
@@ -48,12 +48,7 @@ export function planRecovery(inventories: ReadonlyMap<StoreId, Inventory>): Reco
     inventory.replicas.map((replica): Replica => ({ ...replica, storeId })),
   );
   const isThere = (storeId: StoreId): boolean => inventories.has(storeId);
-  const byRegion = new Map<RegionId, Replica[]>();
-  for (const replica of replicas) {
-    const known = byRegion.get(replica.region.regionId);
-    if (known === undefined) byRegion.set(replica.region.regionId, [replica]);
-    else known.push(replica);
-  }
+  const byRegion = groupBy(replicas, ({ region }) => region.regionId);
   const newest = newestRegions(replicas);
   const lead: Survival[] = [];
   const shrink: Survival[] = [];

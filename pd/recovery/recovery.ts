@@ -29,7 +29,7 @@ import { type Gap, isTaken, planRecovery, type RecoveryPlan, regionIdsOn, type S
 
 export interface RecoveryHost {
   readonly logger: Logger | undefined;
-  readonly state: DurableState;
+  state(): DurableState;
   view(): ClusterView;
   change(change: (state: DurableState) => DurableState): Promise<DurableState>;
   allocateIds(count: number): Promise<number>;
@@ -68,24 +68,24 @@ const SURVEY_LIFE_MS = 120_000;
 const EVERYTHING: KeyRange = { start: '' as Key };
 
 export class Recovery {
-  readonly #driver: RecoveryHost;
+  readonly #host: RecoveryHost;
   #lastRound = 0;
   #survey: Survey | undefined;
   #round: Round | undefined;
   #isPlanning = false;
   #progressAtMs = 0;
 
-  constructor(driver: RecoveryHost) {
-    this.#driver = driver;
+  constructor(host: RecoveryHost) {
+    this.#host = host;
     if (!this.isRunning) return;
     // The descriptors known to PD may be newer than the surviving replicas.
-    driver.view().regions.forget(EVERYTHING);
-    this.#progressAtMs = driver.nowMs();
+    host.view().regions.forget(EVERYTHING);
+    this.#progressAtMs = host.nowMs();
     this.#round = this.#newRound(this.#live(), () => ({}));
   }
 
   get record(): RecoveryRecord | undefined {
-    return this.#driver.state.recovery;
+    return this.#host.state().recovery;
   }
 
   get isRunning(): boolean {
@@ -94,7 +94,7 @@ export class Recovery {
 
   /** The regions that currently have no quorum. */
   get regionsWithoutMajority(): readonly Region[] {
-    return regionsWithoutMajority(this.#driver.view(), this.#driver.state.stores.keys());
+    return regionsWithoutMajority(this.#host.view(), this.#host.state().stores.keys());
   }
 
   /** Handles a store heartbeat. Returns the store's orders, unless it has already responded in this round. */
@@ -102,17 +102,17 @@ export class Recovery {
     const round = this.#round ?? this.#survey?.round;
     if (round === undefined || !round.orders.has(storeId)) return undefined;
     if (inventory?.round === round.number) round.inventories.set(storeId, inventory);
-    if (round === this.#round && isComplete(round)) this.#goOn(round);
+    if (round === this.#round && isComplete(round)) this.#planNextRound(round);
     return round.inventories.has(storeId) ? undefined : round.orders.get(storeId);
   }
 
   tick(): void {
     const round = this.#round;
     if (round === undefined || this.#isPlanning || !this.isRunning) return;
-    if (this.#driver.nowMs() - round.beganAtMs < ROUND_LIMIT_MS) return;
+    if (this.#host.nowMs() - round.beganAtMs < ROUND_LIMIT_MS) return;
     const silent = [...round.orders.keys()].filter((storeId) => !round.inventories.has(storeId));
     this.#end(`${storesText(silent)} did not answer in time`).catch((error: unknown) => {
-      this.#driver.logger?.warn({ err: error }, 'unsafe recovery: failed to persist the final state');
+      this.#host.logger?.warn({ err: error }, 'unsafe recovery: failed to persist the final state');
     });
   }
 
@@ -123,7 +123,7 @@ export class Recovery {
   losses(storeIds: readonly StoreId[]): LossAnswer {
     if (this.isRunning) throw new PdError('invalid-value', 'a recovery is in progress: `recover --status` shows it');
     const lost = this.#checked(storeIds);
-    const { stores } = this.#driver.state;
+    const { stores } = this.#host.state();
     const describe = (storeId: StoreId): { storeId: number; address: string } => ({
       storeId,
       address: stores.get(storeId)?.address ?? '',
@@ -131,7 +131,7 @@ export class Recovery {
     const none = { lostStores: lost.map(describe), waitingFor: [], regionCount: 0, regions: [] };
     if (lost.length === 0) return none;
     const { round } = this.#surveyOf(lost);
-    const view = this.#driver.view();
+    const view = this.#host.view();
     const waiting = [...round.orders.keys()].filter((storeId) => !round.inventories.has(storeId));
     if (waiting.length > 0) {
       const waitingFor = waiting.map((storeId) => ({ ...describe(storeId), isSilent: isMissing(view, storeId) }));
@@ -156,7 +156,7 @@ export class Recovery {
         `${storesText(waiting)} did not report replicas to PD yet, so unsafe recovery cannot start; run 'shoal ctl recover' again`,
       );
     }
-    const startedAtMs = this.#driver.nowMs();
+    const startedAtMs = this.#host.nowMs();
     const { regionCount, regions } = answer;
     const record: RecoveryRecord = {
       lostStores: lost,
@@ -168,11 +168,11 @@ export class Recovery {
       regionCount,
       regions,
     };
-    await this.#driver.change((state) => {
+    await this.#host.change((state) => {
       if (state.recovery?.endedAtMs === null) throw new PdError('invalid-value', 'a recovery is in progress');
       return { ...state, recovery: record, stores: withoutStores(state.stores, lost) };
     });
-    this.#driver.logger?.warn(
+    this.#host.logger?.warn(
       { lostStores: lost, regionCount },
       'unsafe recovery started: the lost stores are permanently removed',
     );
@@ -182,8 +182,8 @@ export class Recovery {
   }
 
   #checked(storeIds: readonly StoreId[]): readonly StoreId[] {
-    const { stores } = this.#driver.state;
-    const view = this.#driver.view();
+    const { stores } = this.#host.state();
+    const view = this.#host.view();
     const unheard = [...view.stores.keys()].filter((storeId) => isUnheard(view, storeId));
     if (unheard.length > 0) {
       const text = `the new PD leader has no heartbeat from ${storesText(unheard)} yet; try again shortly`;
@@ -205,7 +205,7 @@ export class Recovery {
   #surveyOf(lost: readonly StoreId[]): Survey {
     const known = this.#survey;
     const isSame = known?.lost.length === lost.length && known.lost.every((storeId) => lost.includes(storeId));
-    if (isSame && this.#driver.nowMs() - known.round.beganAtMs < SURVEY_LIFE_MS) return known;
+    if (isSame && this.#host.nowMs() - known.round.beganAtMs < SURVEY_LIFE_MS) return known;
     const live = this.#live().filter((storeId) => !lost.includes(storeId));
     this.#survey = { lost, round: this.#newRound(live, () => ({})) };
     return this.#survey;
@@ -213,13 +213,13 @@ export class Recovery {
 
   /** Returns the stores that are not tombstones. */
   #live(): readonly StoreId[] {
-    return [...this.#driver.state.stores.values()].flatMap(({ storeId, state }) =>
+    return [...this.#host.state().stores.values()].flatMap(({ storeId, state }) =>
       state === 'tombstone' ? [] : [storeId],
     );
   }
 
   #newRound(stores: readonly StoreId[], ordersFor: (storeId: StoreId) => Partial<RecoveryOrders>): Round {
-    const beganAtMs = this.#driver.nowMs();
+    const beganAtMs = this.#host.nowMs();
     // Round numbers must exceed those of earlier PD leaders, whose orders may still be in flight.
     this.#lastRound = Math.max(this.#lastRound + 1, beganAtMs);
     const none = { round: this.#lastRound, lost: [], lead: [], shrink: [], remove: [], create: [] };
@@ -227,13 +227,13 @@ export class Recovery {
     return { number: this.#lastRound, orders, inventories: new Map(), beganAtMs };
   }
 
-  #goOn(round: Round): void {
+  #planNextRound(round: Round): void {
     if (this.#isPlanning) return;
     this.#isPlanning = true;
     this.#plan(round)
       .catch((error: unknown) => {
         // Repeat the round without orders, so that the stores report the same state again.
-        this.#driver.logger?.warn({ err: error }, 'unsafe recovery: failed to plan the next step; will retry');
+        this.#host.logger?.warn({ err: error }, 'unsafe recovery: failed to plan the next step; will retry');
         this.#round = this.#newRound([...round.orders.keys()], () => ({}));
       })
       .finally(() => {
@@ -251,11 +251,11 @@ export class Recovery {
     const isLast = lead.length + shrink.length + remove.length === 0;
     const create = isLast ? await this.#emptyRegions(plan.gaps, round.inventories) : [];
     await this.#note(describe(plan, create));
-    if (this.#driver.nowMs() - this.#progressAtMs > STANDSTILL_LIMIT_MS) {
+    if (this.#host.nowMs() - this.#progressAtMs > STANDSTILL_LIMIT_MS) {
       await this.#end('some regions are making no progress; see the logs of the stores');
       return;
     }
-    const { regions } = this.#driver.view();
+    const { regions } = this.#host.view();
     for (const { region, from } of [...lead, ...shrink]) {
       regions.forget(region.range);
       regions.forget(from.region.range);
@@ -273,7 +273,7 @@ export class Recovery {
   async #emptyRegions(gaps: readonly Gap[], inventories: ReadonlyMap<StoreId, Inventory>): Promise<readonly Region[]> {
     const free = gaps.filter(({ range }) => !isTaken(range, inventories));
     if (free.length === 0) return [];
-    const firstId = await this.#driver.allocateIds(2 * free.length);
+    const firstId = await this.#host.allocateIds(2 * free.length);
     const version = (this.record?.lastVersion ?? 0) + 1;
     return free.map(({ range, storeId }, at): Region => {
       const peer = { peerId: (firstId + 2 * at + 1) as PeerId, storeId, role: 'voter' as const };
@@ -283,7 +283,7 @@ export class Recovery {
 
   #lastVersion(): number {
     let last = 0;
-    for (const { region } of this.#driver.view().regions.values()) last = Math.max(last, region.epoch.version);
+    for (const { region } of this.#host.view().regions.values()) last = Math.max(last, region.epoch.version);
     for (const { replicas } of this.#survey?.round.inventories.values() ?? [])
       for (const { region } of replicas) last = Math.max(last, region.epoch.version);
     return last;
@@ -292,26 +292,26 @@ export class Recovery {
   /** Records a step, unless it is the same as the previous one. */
   async #note(text: string): Promise<void> {
     if (this.record?.steps.at(-1)?.text === text) return;
-    this.#progressAtMs = this.#driver.nowMs();
-    this.#driver.logger?.warn({ step: text }, 'unsafe recovery: starting the next step');
+    this.#progressAtMs = this.#host.nowMs();
+    this.#host.logger?.warn({ step: text }, 'unsafe recovery: starting the next step');
     await this.#changeRecord((record) => withStep(record, this.#progressAtMs, text));
   }
 
   async #end(problem: string | null): Promise<void> {
     this.#round = undefined;
-    const endedAtMs = this.#driver.nowMs();
-    this.#driver.logger?.warn({ problem }, 'unsafe recovery ended');
+    const endedAtMs = this.#host.nowMs();
+    this.#host.logger?.warn({ problem }, 'unsafe recovery ended');
     await this.#changeRecord((record) => ({ ...record, endedAtMs, problem }));
   }
 
   async #changeRecord(change: (record: RecoveryRecord) => RecoveryRecord): Promise<void> {
-    await this.#driver.change((state) =>
+    await this.#host.change((state) =>
       state.recovery === undefined ? state : { ...state, recovery: change(state.recovery) },
     );
   }
 
   #lostRegions({ lead, gaps }: RecoveryPlan): readonly LostRegion[] {
-    const { regions } = this.#driver.view();
+    const { regions } = this.#host.view();
     const survivors = lead.map(({ region, from }): LostRegion => {
       const known = regions.get(region.regionId);
       const isOlder = known !== undefined && compareEpochs(from.region.epoch, known.region.epoch) < 0;

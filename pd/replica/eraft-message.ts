@@ -36,16 +36,12 @@ const TYPES = new Map(Object.entries(WIRE_TYPES).map(([type, wire]) => [wire, ty
 const ENTRY_TYPES: readonly EntryType[] = ['EntryNormal', 'EntryConfChange', 'EntryConfChangeV2'];
 const NO_BYTES = new Uint8Array(0);
 
-function idsToProto(ids: readonly number[]): bigint[] {
-  return ids.map(BigInt);
-}
-
 function confStateToProto(state: ConfState): eraftpb.ConfState {
   return {
-    voters: idsToProto(state.voters),
-    learners: idsToProto(state.learners),
-    votersOutgoing: idsToProto(state.votersOutgoing),
-    learnersNext: idsToProto(state.learnersNext),
+    voters: state.voters.map(BigInt),
+    learners: state.learners.map(BigInt),
+    votersOutgoing: state.votersOutgoing.map(BigInt),
+    learnersNext: state.learnersNext.map(BigInt),
     autoLeave: state.autoLeave,
   };
 }

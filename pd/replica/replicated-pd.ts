@@ -18,14 +18,12 @@ import {
   whyTooNew,
 } from '../../base/index.ts';
 import type { Message } from '../../raft/index.ts';
-import { unheardInfo } from '../cluster/region-info.ts';
-import { RegionTree } from '../cluster/region-tree.ts';
 import { PdError } from '../protocol/messages.ts';
 import type { ScheduleConfig } from '../schedule/config.ts';
 import { PlacementDriver } from '../server/placement-driver.ts';
 import { newClusterState } from '../state/durable-state.ts';
 import { RegionFile } from '../state/region-file.ts';
-import { LeaderOracle, SharedState } from './leading.ts';
+import { LeaderOracle, replicatedState } from './leading.ts';
 import { FOLLOW_AGAIN_MS, MAX_MEMBERS, MIN_LEADING_MS } from './limits.ts';
 import { type Member, newMemberId } from './member.ts';
 import type { MemberReport } from './member-health.ts';
@@ -68,20 +66,20 @@ export interface MemberState extends Member {
 
 /** Keeps cluster ids within the safe integer range. */
 const ID_BITS = 47;
-const LOOK_MS = 500;
+const MAINTENANCE_MS = 500;
 const HEALTH_CHECK_MS = 1000;
 
 export class ReplicatedPd {
   readonly self: Member;
   readonly #options: ReplicatedPdOptions;
-  readonly #replica: Replica;
+  readonly replica: Replica;
   /** The sender addresses of received messages, for members that are not in this member's log yet. */
   readonly #heardAt: Map<number, string>;
   /** The feature versions that the other members announced with their latest messages. */
   readonly #versions = new Map<number, number>();
   /** The feature version that is known to be in the member file. */
   #recordedVersion = 0;
-  readonly #looks: PeriodicTask;
+  readonly #maintenance: PeriodicTask;
   readonly #healthChecks: PeriodicTask;
   /** The free disk space when it was last measured. */
   #freeBytes = Number.POSITIVE_INFINITY;
@@ -103,15 +101,19 @@ export class ReplicatedPd {
     this.#options = options;
     this.self = self;
     this.#address = self.address;
-    this.#replica = replica;
+    this.replica = replica;
     this.#heardAt = heardAt;
-    replica.onChange(() => this.#look());
-    this.#looks = new PeriodicTask({ timers: options.env.timers, intervalMs: LOOK_MS, round: () => this.#mind() });
-    this.#looks.start();
+    replica.onChange(() => this.#followLeadership());
+    this.#maintenance = new PeriodicTask({
+      timers: options.env.timers,
+      intervalMs: MAINTENANCE_MS,
+      round: () => this.#maintain(),
+    });
+    this.#maintenance.start();
     const { timers } = options.env;
     this.#healthChecks = new PeriodicTask({ timers, intervalMs: HEALTH_CHECK_MS, round: () => this.#checkHealth() });
     this.#healthChecks.start();
-    this.#look();
+    this.#followLeadership();
   }
 
   /** Rejects with ConfigError, DiskError, or an error thrown by a callback of `beginning`. */
@@ -130,25 +132,21 @@ export class ReplicatedPd {
     return new ReplicatedPd(options, self, replica, heardAt);
   }
 
-  get replica(): Replica {
-    return this.#replica;
-  }
-
   /** Undefined until the group's first leader has created the cluster and this member has applied that entry. */
   get clusterId(): bigint | undefined {
-    return clusterIdInMap(this.#replica.map);
+    return clusterIdInMap(this.replica.map);
   }
 
   /** The PlacementDriver, or undefined if this member is not the leader. */
   get driver(): PlacementDriver | undefined {
-    return this.#driver !== undefined && this.#replica.term === this.#term && this.#replica.leads
+    return this.#driver !== undefined && this.replica.term === this.#term && this.replica.leads
       ? this.#driver
       : undefined;
   }
 
   /** The active feature version, or 0 while none is stored. */
   get featureVersion(): number {
-    return featureVersionInMap(this.#replica.map);
+    return featureVersionInMap(this.replica.map);
   }
 
   /** Handles Raft messages from the member at `address`, which supports `featureVersion`. */
@@ -161,7 +159,7 @@ export class ReplicatedPd {
     const [first] = messages;
     if (first !== undefined) this.#heardAt.set(first.from, address);
     if (first !== undefined) this.#versions.set(first.from, featureVersion);
-    this.#replica.receive(messages, health);
+    this.replica.receive(messages, health);
   }
 
   /** Sets this member's address. The change is replicated when this member is the leader. */
@@ -175,7 +173,7 @@ export class ReplicatedPd {
   }
 
   get members(): readonly MemberState[] {
-    const { map, members } = this.#replica;
+    const { map, members } = this.replica;
     return membersInMap(map).map((member) => {
       const { memberId } = member;
       const isKnown = memberId === this.self.memberId || hasStarted(map, memberId);
@@ -185,13 +183,13 @@ export class ReplicatedPd {
 
   /** The leader known to this member. */
   get leader(): MemberState | undefined {
-    const { leaderId } = this.#replica;
+    const { leaderId } = this.replica;
     return leaderId === 0 ? undefined : this.members.find(({ memberId }) => memberId === leaderId);
   }
 
   /** Returns whether a member was permanently removed. */
   isRemoved(memberId: number): boolean {
-    return isRemoved(this.#replica.map, memberId);
+    return isRemoved(this.replica.map, memberId);
   }
 
   /**
@@ -213,7 +211,7 @@ export class ReplicatedPd {
         `cannot add a PD member: there are ${members.length} members already, which is the maximum`,
       );
     const member = { memberId: newMemberId(this.#options.env.random), name, address };
-    await this.#replica.changeMember('AddLearnerNode', member.memberId, newMember(member));
+    await this.replica.changeMember('AddLearnerNode', member.memberId, newMember(member));
     this.#options.logger?.info(member, 'added a PD member as a learner');
     return member;
   }
@@ -233,7 +231,7 @@ export class ReplicatedPd {
       await this.handOver();
       throw notLeading();
     }
-    await this.#replica.changeMember('RemoveNode', memberId, goneMember(memberId));
+    await this.replica.changeMember('RemoveNode', memberId, goneMember(memberId));
     this.#options.logger?.info(member, 'removed a PD member');
   }
 
@@ -242,31 +240,31 @@ export class ReplicatedPd {
     const isFit = ({ memberId: id, isLearner }: MemberState): boolean => id === memberId && !isLearner;
     if (memberId !== undefined && !this.members.some(isFit))
       throw new PdError('invalid-value', `cannot transfer the PD leadership: no voting member has the id ${memberId}`);
-    const trouble = memberId === undefined ? undefined : this.#replica.health.worseTroubleOf(memberId);
+    const trouble = memberId === undefined ? undefined : this.replica.health.worseTroubleOf(memberId);
     if (trouble !== undefined)
       throw new PdError(
         'invalid-value',
         `cannot transfer the PD leadership: member ${memberId} is unfit to lead (${trouble})`,
       );
-    await this.#replica.handOver(memberId);
+    await this.replica.handOver(memberId);
   }
 
   /** Transfers the leadership, if this member has it, and stops the member. */
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    await this.#replica.handOver();
-    this.#looks.close();
+    await this.replica.handOver();
+    this.#maintenance.close();
     this.#healthChecks.close();
     this.#end();
     await this.#ending;
-    await this.#replica.close();
+    await this.replica.close();
   }
 
   /** Does not wait for the disk, which may be the problem. */
   #checkHealth(): void {
-    if (this.#replica.members.voters.length < 2) return;
-    this.#replica.checkHealth(this.#freeBytes);
+    if (this.replica.members.voters.length < 2) return;
+    this.replica.checkHealth(this.#freeBytes);
     void this.#measureSpace();
   }
 
@@ -274,16 +272,16 @@ export class ReplicatedPd {
   async #followClients(): Promise<void> {
     const { env, logger } = this.#options;
     const nowMs = env.clock.monotonicMs();
-    if (this.#replica.leaderId === this.#followed) [this.#followed, this.#followsFromMs] = [undefined, 0];
+    if (this.replica.leaderId === this.#followed) [this.#followed, this.#followsFromMs] = [undefined, 0];
     const home = this.driver?.admin.pdHome;
     if (home === undefined || home === this.#address || nowMs < this.#followsFromMs) return;
     const member = this.members.find(({ address, isLearner }) => address === home && !isLearner);
-    if (member === undefined || !this.#replica.activeMembers.includes(member.memberId)) return;
-    if (this.#replica.health.worseTroubleOf(member.memberId) !== undefined) return;
+    if (member === undefined || !this.replica.activeMembers.includes(member.memberId)) return;
+    if (this.replica.health.worseTroubleOf(member.memberId) !== undefined) return;
     logger?.info({ to: member.name }, 'transferring the PD leadership to the node whose clients make most requests');
     this.#followsFromMs = nowMs + FOLLOW_AGAIN_MS;
     this.#followed = member.memberId;
-    await this.#replica.handOver(member.memberId);
+    await this.replica.handOver(member.memberId);
   }
 
   async #measureSpace(): Promise<void> {
@@ -294,9 +292,9 @@ export class ReplicatedPd {
     this.#isMeasuringSpace = false;
   }
 
-  #look(): void {
-    const { leads, term } = this.#replica;
-    if (this.#term !== 0 && (term !== this.#term || !this.#replica.isLeader)) this.#end();
+  #followLeadership(): void {
+    const { leads, term } = this.replica;
+    if (this.#term !== 0 && (term !== this.#term || !this.replica.isLeader)) this.#end();
     if (!leads || this.#term !== 0 || this.#isClosed) return;
     this.#term = term;
     this.#begin(term).catch((error: unknown) => {
@@ -307,7 +305,7 @@ export class ReplicatedPd {
 
   async #begin(term: number): Promise<void> {
     const { env, logger, schedule } = this.#options;
-    const replica = this.#replica;
+    const replica = this.replica;
     let state = stateInMap(replica.map);
     if (state === undefined) {
       state = newClusterState(BigInt(1 + env.random.below(2 ** ID_BITS)), env.clock.nowMs());
@@ -319,20 +317,15 @@ export class ReplicatedPd {
     await oracle.extend();
     await this.#ending;
     if (this.#term !== term || this.#isClosed) return;
-    const regions = new RegionTree();
-    const { bootstrapRegion } = state;
-    if (bootstrapRegion !== undefined) regions.put(unheardInfo(bootstrapRegion, bootstrapRegion.peers[0]));
-    const file = new RegionFile(env.disk, env.timers, `${this.#options.directory}/regions`, regions);
+    const file = new RegionFile(env.disk, env.timers, `${this.#options.directory}/regions`, state.bootstrapRegion);
     const driver = new PlacementDriver({
       env,
       logger,
       schedule,
-      state: new SharedState(replica, state),
+      state: replicatedState(replica, state),
       oracle,
-      regions,
-      regionsChanged: () => file.changed(),
+      regions: file,
       memberVersions: () => this.#memberVersions(),
-      closed: () => file.close(),
     });
     this.#driver = driver;
     this.#followsFromMs = Math.max(this.#followsFromMs, env.clock.monotonicMs() + MIN_LEADING_MS);
@@ -383,21 +376,21 @@ export class ReplicatedPd {
    * The periodic task. Every member records a new feature version. The leader also promotes one learner that has caught
    * up, marks active members as started, and replicates a change of its own address.
    */
-  async #mind(): Promise<void> {
-    this.#look();
+  async #maintain(): Promise<void> {
+    this.#followLeadership();
     await this.#recordFeatureVersion();
     await this.#followClients();
     if (this.driver === undefined) return;
-    const [learner] = this.#replica.readyLearners;
-    if (learner !== undefined) await this.#replica.changeMember('AddNode', learner, {}).catch(reportIfBug);
+    const [learner] = this.replica.readyLearners;
+    if (learner !== undefined) await this.replica.changeMember('AddNode', learner, {}).catch(reportIfBug);
     const { members } = this;
-    for (const memberId of this.#replica.activeMembers) {
-      const isNew = !hasStarted(this.#replica.map, memberId) && members.some((one) => one.memberId === memberId);
-      if (isNew) await this.#replica.write(startedMember(memberId)).catch(reportIfBug);
+    for (const memberId of this.replica.activeMembers) {
+      const isNew = !hasStarted(this.replica.map, memberId) && members.some((one) => one.memberId === memberId);
+      if (isNew) await this.replica.write(startedMember(memberId)).catch(reportIfBug);
     }
     const self = members.find(({ memberId }) => memberId === this.self.memberId);
     if (self === undefined || self.address === this.#address) return;
     const { memberId, name } = self;
-    await this.#replica.write(newMember({ memberId, name, address: this.#address })).catch(reportIfBug);
+    await this.replica.write(newMember({ memberId, name, address: this.#address })).catch(reportIfBug);
   }
 }

@@ -1,7 +1,7 @@
 /** Collects the cluster id, highest ids, timestamps and safe points from the stores, to rebuild a PD that was lost. */
 
-import { type Clock, type Logger, pause, type StoreId, type Timers, type Ts } from '../../base/index.ts';
-import { debugpb, GrpcChannel, type RpcSecurity, rpcErrorOf } from '../../base/rpc/index.ts';
+import { pause, type StoreId, type Ts } from '../../base/index.ts';
+import { callOnce, debugpb, type RpcContext, rpcErrorOf } from '../../base/rpc/index.ts';
 import { PdError } from '../protocol/messages.ts';
 import type { StoreEvidence } from '../replica/rebuild.ts';
 
@@ -12,19 +12,12 @@ const RETRY_MS = 500;
 /** The TiKV version that every store of this release reports. */
 const TIKV_VERSION = '8.5.0';
 
-export interface AskingOptions {
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly security?: RpcSecurity | undefined;
-  readonly logger?: Logger | undefined;
-}
-
 /** Rejects with PdError 'invalid-value' if a store is unreachable for a minute or is still connected to a PD. */
-export function askStores(addresses: readonly string[], options: AskingOptions): Promise<readonly StoreEvidence[]> {
-  return Promise.all(addresses.map((address) => askPatiently(address, options)));
+export function askStores(addresses: readonly string[], options: RpcContext): Promise<readonly StoreEvidence[]> {
+  return Promise.all(addresses.map((address) => askWithRetries(address, options)));
 }
 
-async function askPatiently(address: string, options: AskingOptions): Promise<StoreEvidence> {
+async function askWithRetries(address: string, options: RpcContext): Promise<StoreEvidence> {
   const { clock, timers, logger } = options;
   const endMs = clock.monotonicMs() + PATIENCE_MS;
   for (let tries = 0; ; tries++) {
@@ -41,10 +34,8 @@ async function askPatiently(address: string, options: AskingOptions): Promise<St
   }
 }
 
-async function askStore(address: string, { clock, security }: AskingOptions): Promise<StoreEvidence> {
-  const channel = new GrpcChannel({ address, clock, security });
-  try {
-    const debug = channel.client(debugpb.DebugDefinition);
+async function askStore(address: string, { clock, security }: RpcContext): Promise<StoreEvidence> {
+  return await callOnce({ address, clock, security }, debugpb.DebugDefinition, async (debug) => {
     const { clusterId } = await debug.getClusterInfo({}, { timeoutMs: TIMEOUT_MS });
     const info = await debug.getStoreInfo({}, { timeoutMs: TIMEOUT_MS });
     if (info.hasDriver)
@@ -52,13 +43,11 @@ async function askStore(address: string, { clock, security }: AskingOptions): Pr
         'invalid-value',
         `the store at ${address} is still connected to a PD; use --join with that PD instead of --recover-from`,
       );
-    return witnessOf(clusterId, info);
-  } finally {
-    channel.close();
-  }
+    return evidenceOf(clusterId, info);
+  });
 }
 
-function witnessOf(clusterId: bigint, info: debugpb.GetStoreInfoResponse): StoreEvidence {
+function evidenceOf(clusterId: bigint, info: debugpb.GetStoreInfoResponse): StoreEvidence {
   return {
     clusterId,
     store: {

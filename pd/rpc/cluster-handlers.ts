@@ -4,7 +4,7 @@
  */
 
 import type { StoreId } from '../../base/index.ts';
-import { parseQuestion } from '../client/pd-admin.ts';
+import { parseQuestion } from '../client/admin-requests.ts';
 import { PdError } from '../protocol/messages.ts';
 import type { PlacementDriver } from '../server/placement-driver.ts';
 import { storeHeartbeatFromProto, storeHeartbeatToProto, timestampToProto } from './convert-heartbeat.ts';

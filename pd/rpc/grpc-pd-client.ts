@@ -14,7 +14,8 @@ import {
   type ValueOrPromise,
 } from '../../base/index.ts';
 import { pdpb, RpcError } from '../../base/rpc/index.ts';
-import type { AdminAnswer, AdminQuestion } from '../client/pd-admin.ts';
+import type { AdminQuestion } from '../client/admin-requests.ts';
+import type { AdminAnswer } from '../client/pd-admin.ts';
 import { longPollMsOf } from '../client/pd-admin.ts';
 import type { PdClient } from '../client/pd-client.ts';
 import {

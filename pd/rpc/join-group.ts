@@ -1,20 +1,16 @@
 /** The client of the calls that list, add (`--join`) and remove the members of a PD group. */
 
-import { type Clock, type Logger, pause, reportIfBug, type Timers } from '../../base/index.ts';
-import { callOnce, etcdserverpb, GrpcChannel, pdpb, type RpcSecurity, rpcErrorOf } from '../../base/rpc/index.ts';
+import { pause, reportIfBug } from '../../base/index.ts';
+import { callOnce, etcdserverpb, pdpb, type RpcContext, rpcErrorOf } from '../../base/rpc/index.ts';
 import { PdError } from '../protocol/messages.ts';
 import { addressOfUrl, type Member } from '../replica/member.ts';
 
-export interface JoinOptions {
+export interface JoinOptions extends RpcContext {
   /** The host:port of existing members. One reachable member is enough. */
   readonly endpoints: readonly string[];
   readonly name: string;
   /** The host:port at which the other members reach the new one. */
   readonly address: string;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly security?: RpcSecurity | undefined;
-  readonly logger?: Logger | undefined;
 }
 
 const TIMEOUT_MS = 10_000;
@@ -72,7 +68,7 @@ export async function joinGroup(options: JoinOptions): Promise<Member> {
   }
 }
 
-const LOOK_TIMEOUT_MS = 1000;
+const LIST_TIMEOUT_MS = 1000;
 
 /** Returns whether another member knows that `self` has run before. Unreachable members count as not knowing it. */
 export async function isKnownMember(
@@ -81,17 +77,10 @@ export async function isKnownMember(
   { clock, security }: Pick<JoinOptions, 'clock' | 'security'>,
 ): Promise<boolean> {
   const answers = others.map(async ({ address }) => {
-    const channel = new GrpcChannel({ address, clock, security });
-    try {
-      const cluster = channel.client(etcdserverpb.ClusterDefinition);
-      const { members } = await cluster.memberList({ linearizable: false }, { timeoutMs: LOOK_TIMEOUT_MS });
-      return members.some(({ ID, clientURLs }) => ID === BigInt(self.memberId) && clientURLs.length > 0);
-    } catch (error) {
-      reportIfBug(error);
-      return false;
-    } finally {
-      channel.close();
-    }
+    const list = await callOnce({ address, clock, security }, etcdserverpb.ClusterDefinition, (cluster) =>
+      cluster.memberList({ linearizable: false }, { timeoutMs: LIST_TIMEOUT_MS }),
+    ).catch(reportIfBug);
+    return list?.members.some(({ ID, clientURLs }) => ID === BigInt(self.memberId) && clientURLs.length > 0);
   });
   return (await Promise.all(answers)).includes(true);
 }

@@ -4,13 +4,13 @@
  * single PD, a failed call is not retried here. A client in use refreshes its list of members, because PD may grow.
  */
 
-import { type Clock, type Logger, pause, reportIfBug, type Timers, within } from '../../base/index.ts';
+import { pause, reportIfBug, within } from '../../base/index.ts';
 import {
   type CallOptions,
   GrpcChannel,
   pdpb,
+  type RpcContext,
   RpcError,
-  type RpcSecurity,
   type ServiceClient,
 } from '../../base/rpc/index.ts';
 import { PdError } from '../protocol/messages.ts';
@@ -18,17 +18,13 @@ import { addressOfUrl } from '../replica/member.ts';
 import type { ReplicatedPd } from '../replica/replicated-pd.ts';
 import { checkHeader, pdErrorOf } from './errors.ts';
 
-export interface LeaderFinderOptions {
+export interface LeaderFinderOptions extends RpcContext {
   /** The host:port of some PD members of one cluster. The others are discovered from them. */
   readonly endpoints: readonly string[];
-  readonly clock: Clock;
-  readonly timers: Timers;
   /** If the cluster id is given, `connect` does not wait for a response. */
   readonly clusterId?: bigint | undefined;
   /** The PD member in this process, if it is a node. */
   readonly ownMember?: Pick<ReplicatedPd, 'driver' | 'members'> | undefined;
-  readonly security?: RpcSecurity | undefined;
-  readonly logger?: Logger | undefined;
 }
 
 export type PdService = ServiceClient<typeof pdpb.PDDefinition>;
@@ -95,7 +91,7 @@ export class LeaderFinder {
       return finder;
     }
     /** Log each unreachable address only once. */
-    const told = new Set<string>();
+    const logged = new Set<string>();
     for (;;) {
       const links = endpoints.map((address) => finder.#link(address)).filter((link) => !finder.#asked.has(link));
       const answers = links.map(async (link) => {
@@ -104,9 +100,9 @@ export class LeaderFinder {
           await finder.#ask(link, FIRST_ASK_TIMEOUT_MS);
         } catch (error) {
           if (!(error instanceof PdError) || error.kind !== 'unavailable') throw error;
-          if (!told.has(address) && finder.#clusterId === 0n)
+          if (!logged.has(address) && finder.#clusterId === 0n)
             logger?.warn({ address, err: error }, 'failed to reach PD; will retry');
-          told.add(address);
+          logged.add(address);
           await new Promise(() => undefined);
         }
       });
@@ -264,8 +260,8 @@ export class LeaderFinder {
     const isLeader =
       members.length <= 1 || (leader !== undefined && (leader.memberId === memberId || urls.includes(link.address)));
     if (members.length > 1) {
-      const told = members.flatMap(({ clientUrls }) => clientUrls.map(addressOfUrl));
-      this.#addresses = new Set([...this.#options.endpoints, ...told]);
+      const advertised = members.flatMap(({ clientUrls }) => clientUrls.map(addressOfUrl));
+      this.#addresses = new Set([...this.#options.endpoints, ...advertised]);
     }
     // Use the first link that reports being the leader, because one member may be known by two addresses.
     if (isLeader && !this.#isFound) this.#moveTo(link);

@@ -2,23 +2,19 @@
  * The gRPC transport for Raft messages between PD members. It has one stream to each other member, opened on demand.
  */
 
-import { type Clock, type Logger, NEWEST_FEATURE_VERSION, type Timers } from '../../base/index.ts';
-import { GrpcChannel, type MessageStream, pdmemberpb, type RpcSecurity } from '../../base/rpc/index.ts';
+import { groupBy, NEWEST_FEATURE_VERSION } from '../../base/index.ts';
+import { GrpcChannel, type MessageStream, pdmemberpb, type RpcContext } from '../../base/rpc/index.ts';
 import type { Message } from '../../raft/index.ts';
 import { messageToProto } from '../replica/eraft-message.ts';
 import type { MemberReport } from '../replica/member-health.ts';
 import type { MemberTransport } from '../replica/replica.ts';
 
-export interface MemberTransportOptions {
-  readonly clock: Clock;
-  readonly timers: Timers;
+export interface MemberTransportOptions extends RpcContext {
   /** Returns the cluster id, or 0 while it is not known. */
   readonly clusterId: () => bigint;
   /** The address at which the other members reach this one. */
   readonly address: string;
   readonly addressOf: (memberId: number) => string | undefined;
-  readonly security?: RpcSecurity | undefined;
-  readonly logger?: Logger | undefined;
 }
 
 /** The maximum number of queued frames per member. Further messages are dropped, and Raft resends them. */
@@ -39,7 +35,7 @@ export class GrpcMemberTransport implements MemberTransport {
 
   send(messages: readonly Message[], health: MemberReport): void {
     if (this.#isClosed) return;
-    for (const to of new Set(messages.map((message) => message.to))) {
+    for (const [to, batch] of groupBy(messages, ({ to }) => to)) {
       const address = this.#options.addressOf(to);
       if (address === undefined) continue;
       let link = this.#links.get(to);
@@ -48,10 +44,7 @@ export class GrpcMemberTransport implements MemberTransport {
         link = new MemberLink(address, this.#options);
         this.#links.set(to, link);
       }
-      link.send(
-        messages.filter((message) => message.to === to),
-        health,
-      );
+      link.send(batch, health);
     }
   }
 

@@ -3,19 +3,18 @@
  * members.
  */
 
-import { BASELINE_FEATURE_VERSION, type Clock, NO_TS, pause, type Timers, version } from '../../base/index.ts';
+import { BASELINE_FEATURE_VERSION, NO_TS, pause, version } from '../../base/index.ts';
 import {
   addHealthService,
   etcdserverpb,
   type GrpcChannel,
   type GrpcServer,
-  type Handlers,
   type IdentityGuard,
   type MessageStream,
   pdmemberpb,
   pdpb,
+  type RpcContext,
   RpcError,
-  type RpcSecurity,
 } from '../../base/rpc/index.ts';
 import { PdError } from '../protocol/messages.ts';
 import { messageFromProto } from '../replica/eraft-message.ts';
@@ -27,12 +26,6 @@ import { LeadingService } from './leading-service.ts';
 import { etcdHeader, etcdMembers, type Group, keyHandlers, listHandlers, memberHandlers } from './member-services.ts';
 import { leaderHandlers } from './pd-service.ts';
 
-export interface ReplicatedServiceOptions {
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly security?: RpcSecurity | undefined;
-}
-
 /** The time limit for a membership change, including any election. */
 const CHANGE_LIMIT_MS = 8000;
 const CHANGE_TIMEOUT_MS = 5000;
@@ -41,11 +34,7 @@ const RETRY_MS = 100;
 /**
  * Registers the services. Call this before the server listens. Closing the result closes the connection to the leader.
  */
-export function addReplicatedService(
-  server: GrpcServer,
-  member: ReplicatedPd,
-  options: ReplicatedServiceOptions,
-): { close(): void } {
+export function addReplicatedService(server: GrpcServer, member: ReplicatedPd, options: RpcContext): { close(): void } {
   const { clock, security } = options;
   const isSecure = security !== undefined;
   const group = groupOf(member);
@@ -55,10 +44,8 @@ export function addReplicatedService(
     clock,
     security,
   });
-  const changes = new MemberChanges(member, group, leading, options);
   server.add(pdpb.PDDefinition, { ...leading.handlers, ...memberHandlers(group, isSecure) });
-  server.add(etcdserverpb.ClusterDefinition, { ...listHandlers(group, isSecure), ...changes.clusterHandlers });
-  server.add(etcdserverpb.MaintenanceDefinition, changes.maintenanceHandlers);
+  addMemberChanges(server, member, leading, options);
   server.add(etcdserverpb.KVDefinition, keyHandlers(group));
   server.add(pdmemberpb.ReplicationDefinition, { exchange: (stream) => takeMessages(member, stream, server.guard) });
   addHealthService(server, [pdpb.PDDefinition.fullName]);
@@ -134,88 +121,70 @@ function takeMessages(
  * Handles etcd's calls for changing the members and the leader. Any member accepts them and forwards them to the
  * leader.
  */
-class MemberChanges {
-  readonly #member: ReplicatedPd;
-  readonly #group: Group;
-  readonly #leading: LeadingService;
-  readonly #options: ReplicatedServiceOptions;
-
-  constructor(member: ReplicatedPd, group: Group, leading: LeadingService, options: ReplicatedServiceOptions) {
-    this.#member = member;
-    this.#group = group;
-    this.#leading = leading;
-    this.#options = options;
-  }
-
-  get clusterHandlers(): Handlers<typeof etcdserverpb.ClusterDefinition> {
-    return {
-      memberAdd: (request) =>
-        this.#atLeader(
-          async () => {
-            const address = addressOfUrl(request.peerURLs[0] ?? '');
-            if (address === '' || request.name === '')
-              throw new PdError('invalid-value', 'a new PD member must add itself: start it with --join');
-            const others = this.#member.members.filter((one) => one.address !== address);
-            if (others.length >= (request.maxMembers || Infinity))
-              return { header: etcdHeader(this.#group), member: undefined, members: this.#etcdMembers };
-            const { memberId } = await this.#member.addMember(request.name, address);
-            const members = this.#etcdMembers;
-            const member = members.find(({ ID }) => ID === BigInt(memberId));
-            return { header: etcdHeader(this.#group), member, members };
-          },
-          (leader) => leader.client(etcdserverpb.ClusterDefinition).memberAdd(request, CALL),
-        ),
-      memberRemove: (request) =>
-        this.#atLeader(
-          async () => {
-            const memberId = Number(request.ID);
-            if (!this.#member.isRemoved(memberId)) await this.#member.removeMember(memberId);
-            return { header: etcdHeader(this.#group), members: this.#etcdMembers };
-          },
-          (leader) => leader.client(etcdserverpb.ClusterDefinition).memberRemove(request, CALL),
-        ),
-    };
-  }
-
-  get maintenanceHandlers(): Handlers<typeof etcdserverpb.MaintenanceDefinition> {
-    return {
-      status: () => {
-        const { replica } = this.#member;
-        return etcdserverpb.StatusResponse.create({
-          header: etcdHeader(this.#group),
-          version,
-          leader: BigInt(this.#group.leaderId),
-          raftIndex: BigInt(replica.appliedIndex),
-          raftAppliedIndex: BigInt(replica.appliedIndex),
-          raftTerm: BigInt(replica.term),
-          isLearner: !replica.members.voters.includes(replica.memberId),
-        });
-      },
-      moveLeader: (request) =>
-        this.#atLeader(
-          async () => {
-            await this.#member.handOver(Number(request.targetID));
-            return { header: etcdHeader(this.#group) };
-          },
-          (leader) => leader.client(etcdserverpb.MaintenanceDefinition).moveLeader(request, CALL),
-        ),
-    };
-  }
-
-  get #etcdMembers(): etcdserverpb.Member[] {
-    return etcdMembers(this.#group, this.#options.security !== undefined);
-  }
+function addMemberChanges(server: GrpcServer, pd: ReplicatedPd, leading: LeadingService, options: RpcContext): void {
+  const group = groupOf(pd);
+  const isSecure = options.security !== undefined;
+  server.add(etcdserverpb.ClusterDefinition, {
+    ...listHandlers(group, isSecure),
+    memberAdd: (request) =>
+      atLeader(
+        async () => {
+          const address = addressOfUrl(request.peerURLs[0] ?? '');
+          if (address === '' || request.name === '')
+            throw new PdError('invalid-value', 'a new PD member must add itself: start it with --join');
+          const others = pd.members.filter((one) => one.address !== address);
+          if (others.length >= (request.maxMembers || Infinity))
+            return { header: etcdHeader(group), member: undefined, members: etcdMembers(group, isSecure) };
+          const { memberId } = await pd.addMember(request.name, address);
+          const members = etcdMembers(group, isSecure);
+          const member = members.find(({ ID }) => ID === BigInt(memberId));
+          return { header: etcdHeader(group), member, members };
+        },
+        (leader) => leader.client(etcdserverpb.ClusterDefinition).memberAdd(request, CALL),
+      ),
+    memberRemove: (request) =>
+      atLeader(
+        async () => {
+          const memberId = Number(request.ID);
+          if (!pd.isRemoved(memberId)) await pd.removeMember(memberId);
+          return { header: etcdHeader(group), members: etcdMembers(group, isSecure) };
+        },
+        (leader) => leader.client(etcdserverpb.ClusterDefinition).memberRemove(request, CALL),
+      ),
+  });
+  server.add(etcdserverpb.MaintenanceDefinition, {
+    status: () => {
+      const { replica } = pd;
+      return etcdserverpb.StatusResponse.create({
+        header: etcdHeader(group),
+        version,
+        leader: BigInt(group.leaderId),
+        raftIndex: BigInt(replica.appliedIndex),
+        raftAppliedIndex: BigInt(replica.appliedIndex),
+        raftTerm: BigInt(replica.term),
+        isLearner: !replica.members.voters.includes(replica.memberId),
+      });
+    },
+    moveLeader: (request) =>
+      atLeader(
+        async () => {
+          await pd.handOver(Number(request.targetID));
+          return { header: etcdHeader(group) };
+        },
+        (leader) => leader.client(etcdserverpb.MaintenanceDefinition).moveLeader(request, CALL),
+      ),
+  });
 
   /**
    * Runs `here` if this member is the leader, and `there` otherwise. Retries while there is no leader. Rejects with
    * RpcError.
    */
-  async #atLeader<T>(here: () => Promise<T>, there: (leader: GrpcChannel) => Promise<T>): Promise<T> {
-    const { clock, timers } = this.#options;
+  async function atLeader<T>(here: () => Promise<T>, there: (leader: GrpcChannel) => Promise<T>): Promise<T> {
+    const { clock, timers } = options;
     const endMs = clock.monotonicMs() + CHANGE_LIMIT_MS;
     for (;;) {
       try {
-        return this.#member.driver === undefined ? await there(this.#leading.leader) : await here();
+        return pd.driver === undefined ? await there(leading.leader) : await here();
       } catch (error) {
         const refusal = asRpcError(error);
         if (refusal.code !== 'unavailable' || clock.monotonicMs() >= endMs) throw refusal;

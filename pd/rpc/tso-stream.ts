@@ -78,10 +78,7 @@ export class TsoStream {
 
   close(): void {
     this.#isClosed = true;
-    const call = this.#call;
-    this.#call = undefined;
-    call?.cancel();
-    this.#refuseAll('closed');
+    this.#giveUp('closed');
   }
 
   #flushSoon(): void {
@@ -176,16 +173,16 @@ export class TsoStream {
       if (this.#sent.length === 0 && this.#waiting.length === 0) return;
       this.#silentChecks = this.#hasAnswered ? 0 : this.#silentChecks + 1;
       if (this.#silentChecks > 0 && this.#link !== undefined) void this.#leader.suspect(this.#link);
-      if (this.#silentChecks >= MAX_SILENT_CHECKS) this.#giveUp();
+      if (this.#silentChecks >= MAX_SILENT_CHECKS) this.#giveUp('the request timed out');
       this.#watch();
     });
   }
 
-  #giveUp(): void {
+  #giveUp(message: string): void {
     this.#silentChecks = 0;
     const call = this.#call;
     this.#call = undefined;
     call?.cancel();
-    this.#refuseAll('the request timed out');
+    this.#refuseAll(message);
   }
 }

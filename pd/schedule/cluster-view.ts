@@ -9,15 +9,11 @@ import type { StoreDescriptor } from '../protocol/meta.ts';
 import type { LeaderHomes } from './affinity/leader-homes.ts';
 import type { ScheduleConfig } from './config.ts';
 import type { RuleBook } from './rules/rule-book.ts';
-import { conditionOf } from './store-condition.ts';
+import { conditionOf, type HeardStore } from './store-condition.ts';
 
-export interface StoreView {
+export interface StoreView extends HeardStore {
   readonly store: StoreDescriptor;
   readonly heartbeat: StoreHeartbeat | undefined;
-  /** The milliseconds since the store's last heartbeat. */
-  readonly silentMs: number;
-  /** True if the store's connection broke and it did not reconnect promptly. */
-  readonly isCutOff?: boolean | undefined;
   /** True if another store has reported that this one cannot reach PD. */
   readonly isReportedWithoutPd?: boolean | undefined;
 }

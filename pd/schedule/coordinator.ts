@@ -4,8 +4,7 @@
  * must send.
  */
 
-import type { KeyRange } from '../../base/index.ts';
-import { type Key, LruCache, MIN_KEY, type RegionId, type StoreId } from '../../base/index.ts';
+import { appendTo, type Key, type KeyRange, LruCache, MIN_KEY, type RegionId, type StoreId } from '../../base/index.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { StoreActivities } from '../cluster/store-activities.ts';
 import type { RegionInstruction, StoreHeartbeat } from '../protocol/messages.ts';
@@ -13,7 +12,7 @@ import { claimsOf } from './affinity/client-demand.ts';
 import { LeaderHomes } from './affinity/leader-homes.ts';
 import { checkDivergedReplicas } from './checkers/diverged-replica-checker.ts';
 import { checkJointState } from './checkers/joint-state-checker.ts';
-import { checkDroppedMerge, checkMerge, type RecentSplits } from './checkers/merge-checker.ts';
+import { checkDroppedMerge, checkMerge } from './checkers/merge-checker.ts';
 import { checkRuleBoundaries } from './checkers/rule-boundary-checker.ts';
 import { checkRules } from './checkers/rule-checker.ts';
 import { type ClusterView, hasEnoughHeartbeats, MAX_YOUNG_MS, SPLIT_STEP_MS } from './cluster-view.ts';
@@ -39,14 +38,6 @@ const MAX_RECENT_SPLITS = 100_000;
 const MAX_DROPPED_BOUNDARIES = 100_000;
 const MIN_PAUSE_MS = 400;
 const MAX_PAUSE_MS = 5000;
-
-export interface ScheduleMemory {
-  readonly operators: OperatorController;
-  readonly splits: RecentSplits;
-  readonly splitRunMs: number;
-  /** The time of the first tick. Earlier splits are not known. */
-  readonly startedAtMs: number | undefined;
-}
 
 export class Coordinator {
   readonly operators = new OperatorController();
@@ -101,14 +92,9 @@ export class Coordinator {
     this.#homes.moved(regionId, 'admin', nowMs);
   }
 
-  /** The state that is needed to explain scheduling decisions. */
-  get memory(): ScheduleMemory {
-    return {
-      operators: this.operators,
-      splits: this.#recentSplits.entries,
-      splitRunMs: this.#splitRunMs,
-      startedAtMs: this.#startedAtMs,
-    };
+  /** The time of the first tick. Earlier splits are not known. */
+  get startedAtMs(): number | undefined {
+    return this.#startedAtMs;
   }
 
   regionsSplit(regionIds: readonly RegionId[], nowMs: number): void {
@@ -147,7 +133,7 @@ export class Coordinator {
 
   /** Runs one round of checkers and schedulers. Returns the instructions to send. */
   tick(seen: ClusterView): RegionInstruction[] {
-    this.#slowStore = this.#slowStores.look(seen);
+    this.#slowStore = this.#slowStores.update(seen);
     const view = this.withMemory(seen);
     this.#startedAtMs ??= view.nowMs;
     this.#activities.expire(view.nowMs);
@@ -192,9 +178,7 @@ export class Coordinator {
     for (const key of keys) {
       const info = view.regions.find(key);
       if (info === undefined || info.region.range.start === key) continue;
-      const inside = byRegion.get(info);
-      if (inside === undefined) byRegion.set(info, [key]);
-      else inside.push(key);
+      appendTo(byRegion, info, key);
     }
     for (const [{ region }, inside] of byRegion) {
       const ordered = [...new Set(inside)].sort();

@@ -19,9 +19,9 @@ import {
   mayLead,
   type StoreView,
 } from './cluster-view.ts';
-import type { ScheduleMemory } from './coordinator.ts';
 import { explainHeat } from './explain-hot-region.ts';
 import type { OperatorPlan } from './operator.ts';
+import type { OperatorController } from './operator-controller.ts';
 import { hasMajority, isMissing } from './quorum.ts';
 import { whyReplaced } from './replaced-peers.ts';
 import { fitRegion, isPlain } from './rules/fit.ts';
@@ -44,36 +44,36 @@ export interface Reason {
   readonly text: string;
 }
 
-export interface Asked extends ScheduleMemory {
+export interface Asked {
+  readonly operators: OperatorController;
+  /** The time of the coordinator's first tick. */
+  readonly startedAtMs: number | undefined;
   readonly view: ClusterView;
 }
 
 export function explainRegion(asked: Asked, info: RegionInfo): readonly Reason[] {
   const { view, operators } = asked;
   const { regionId } = info.region;
-  const operator = operators.has(regionId) ? operators.find(regionId) : undefined;
+  const operator = operators.find(regionId);
+  const former: Reason[] = [];
   if (operator !== undefined) {
-    const { description, steps, done } = operator;
-    return [{ about: 'operator', verdict: 'under-way', text: `${description}: ${steps}; ${done} steps are done` }];
+    const { description, steps, state, done } = operator;
+    if (operators.has(regionId))
+      return [{ about: 'operator', verdict: 'under-way', text: `${description}: ${steps}; ${done} steps are done` }];
+    former.push({
+      about: 'operator',
+      verdict: 'fine',
+      text: `the last one, ${description}, ended with ${state}: ${steps}`,
+    });
   }
-  const last = operators.find(regionId);
-  const former: Reason[] =
-    last === undefined
-      ? []
-      : [
-          {
-            about: 'operator',
-            verdict: 'fine',
-            text: `the last one, ${last.description}, ended with ${last.state}: ${last.steps}`,
-          },
-        ];
   const unheard = whyNothing(view, info);
   if (unheard !== undefined) return [...former, unheard];
   return [
     ...former,
     ...explainReplicas(asked, info),
     explainMerge(asked, info),
-    ...explainBalance(asked, info),
+    explainLeader(asked, info),
+    explainBalance(asked, info),
     ...explainAffinity(asked, info),
     ...explainHeat(asked, info),
   ];
@@ -238,8 +238,8 @@ const OBSTACLES: Readonly<Record<MergeObstacle, string>> = {
   stores: 'one of its stores is not up',
 };
 
-function explainMerge({ view, operators, splits, startedAtMs }: Asked, info: RegionInfo): Reason {
-  const { config, nowMs, regions } = view;
+function explainMerge({ view, operators, startedAtMs }: Asked, info: RegionInfo): Reason {
+  const { config, nowMs, regions, splits = new Map() } = view;
   const not = (verdict: Reason['verdict'], text: string): Reason => ({ about: 'merge', verdict, text });
   if (config.mergeScheduleLimit === 0) return not('forbidden', 'merge-schedule-limit is 0');
   if (!isSmall(view, info)) {
@@ -262,46 +262,29 @@ function explainMerge({ view, operators, splits, startedAtMs }: Asked, info: Reg
   return not('waiting', why.join('; '));
 }
 
-function explainBalance({ view, operators, splits, splitRunMs }: Asked, info: RegionInfo): readonly Reason[] {
+function explainLeader({ view, operators }: Asked, { region, leader }: RegionInfo): Reason {
+  const { pausedSchedulers, leaderScheduleLimit } = view.config;
+  const say = (verdict: Reason['verdict'], text: string): Reason => ({ about: 'leader', verdict, text });
+  if (pausedSchedulers.includes('balance-leader'))
+    return say('forbidden', 'balance-leader is paused (paused-schedulers)');
+  if (leaderScheduleLimit === 0) return say('forbidden', 'leader-schedule-limit is 0');
+  if (isRecentlySplit(view, region.regionId))
+    return say('waiting', 'its leader stays for ten seconds after a split, or as long as that took, up to a minute');
   const scores = new Scores(view, operators);
-  const { config, regions } = view;
-  const paused = new Set(config.pausedSchedulers);
-  const leaderStore = info.leader?.storeId;
-  const leaders = info.region.peers.map(({ storeId }) => `${scores.leaders(storeId)} on store ${storeId}`).join(', ');
-  const led = { about: 'leader' as const };
-  const leader: Reason = paused.has('balance-leader')
-    ? { ...led, verdict: 'forbidden', text: 'balance-leader is paused (paused-schedulers)' }
-    : config.leaderScheduleLimit === 0
-      ? { ...led, verdict: 'forbidden', text: 'leader-schedule-limit is 0' }
-      : isRecentlySplit({ ...view, splits, splitRunMs }, info.region.regionId)
-        ? {
-            ...led,
-            verdict: 'waiting',
-            text: 'its leader stays for ten seconds after a split, or as long as that took, up to a minute',
-          }
-        : { ...led, verdict: 'fine', text: `is on store ${leaderStore}; leaders: ${leaders}` };
-  const moved = { about: 'balance' as const };
-  if (paused.has('balance-region')) {
-    return [leader, { ...moved, verdict: 'forbidden', text: 'balance-region is paused (paused-schedulers)' }];
-  }
-  if (config.regionScheduleLimit === 0) {
-    return [leader, { ...moved, verdict: 'forbidden', text: 'region-schedule-limit is 0' }];
-  }
-  if (!isMovable(view, info, operators)) {
-    return [
-      leader,
-      { ...moved, verdict: 'waiting', text: 'it can move once its replicas are healthy and correctly placed' },
-    ];
-  }
-  const loads = [...view.stores.values()].map(
-    ({ store: { storeId } }) => `${regions.loadOf(storeId).peerCount} on store ${storeId}`,
+  const leaders = region.peers.map(({ storeId }) => `${scores.leaders(storeId)} on store ${storeId}`).join(', ');
+  return say('fine', `is on store ${leader?.storeId}; leaders: ${leaders}`);
+}
+
+function explainBalance({ view, operators }: Asked, info: RegionInfo): Reason {
+  const { pausedSchedulers, regionScheduleLimit } = view.config;
+  const say = (verdict: Reason['verdict'], text: string): Reason => ({ about: 'balance', verdict, text });
+  if (pausedSchedulers.includes('balance-region'))
+    return say('forbidden', 'balance-region is paused (paused-schedulers)');
+  if (regionScheduleLimit === 0) return say('forbidden', 'region-schedule-limit is 0');
+  if (!isMovable(view, info, operators))
+    return say('waiting', 'it can move once its replicas are healthy and correctly placed');
+  const loads = [...view.stores.keys()].map(
+    (storeId) => `${view.regions.loadOf(storeId).peerCount} on store ${storeId}`,
   );
-  return [
-    leader,
-    {
-      ...moved,
-      verdict: 'fine',
-      text: `replicas: ${loads.join(', ')}; moving this region would not improve the balance`,
-    },
-  ];
+  return say('fine', `replicas: ${loads.join(', ')}; moving this region would not improve the balance`);
 }

@@ -13,7 +13,7 @@ export class SlowStores {
   #evicted: StoreId | undefined;
 
   /** Returns the store whose leaders should currently be evicted. */
-  look({ stores, config }: ClusterView): StoreId | undefined {
+  update({ stores, config }: ClusterView): StoreId | undefined {
     const known = this.#evicted === undefined ? undefined : stores.get(this.#evicted);
     if (known !== undefined && slowScoreOf(known) > RECOVERED_SCORE) return this.#evicted;
     const slow = [...stores.values()].filter((store) => slowScoreOf(store) >= config.slowStoreScore);

@@ -202,6 +202,6 @@ function asLearner(peer: PeerDescriptor): PeerDescriptor {
   return { ...peer, role: 'learner' };
 }
 
-function asVoter(peer: PeerDescriptor): PeerDescriptor {
+export function asVoter(peer: PeerDescriptor): PeerDescriptor {
   return { ...peer, role: 'voter' };
 }

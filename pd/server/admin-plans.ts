@@ -4,9 +4,9 @@
  */
 
 import type { RegionId, StoreId } from '../../base/index.ts';
-import type { AdminOperator } from '../client/pd-admin.ts';
+import type { AdminOperator } from '../client/admin-requests.ts';
 import { isFutureVoter, peerOnStore, type RegionInfo } from '../cluster/region-info.ts';
-import { PdError } from '../protocol/messages.ts';
+import { PdError, refuse } from '../protocol/messages.ts';
 import type { PeerDescriptor } from '../protocol/meta.ts';
 import { planMerge } from '../schedule/checkers/merge-checker.ts';
 import { type ClusterView, isServing } from '../schedule/cluster-view.ts';
@@ -49,11 +49,7 @@ export function plansFor(view: ClusterView, wanted: AdminOperator): readonly Ope
   }
 }
 
-function refuse(message: string): never {
-  throw new PdError('invalid-value', message);
-}
-
-function regionOf({ regions }: ClusterView, regionId: number): RegionInfo {
+export function regionOf({ regions }: ClusterView, regionId: number): RegionInfo {
   const info = regions.get(regionId as RegionId);
   if (info === undefined) throw new PdError('region-not-found', `region ${regionId} is not known`);
   return info;

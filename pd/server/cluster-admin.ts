@@ -4,14 +4,12 @@
  */
 
 import { NEWEST_FEATURE_VERSION, type ProcessVersion, type RegionId, type StoreId } from '../../base/index.ts';
+import type { AdminOperator, AdminQuestion, RuleChangeQuestion } from '../client/admin-requests.ts';
 import type {
   AdminAnswer,
-  AdminOperator,
-  AdminQuestion,
   FeatureAnswer,
   PdAdmin,
   RegionAnswer,
-  RuleChangeQuestion,
   SafePointAnswer,
   SchedulerAnswer,
   StoreAnswer,
@@ -24,8 +22,7 @@ import { HealthReporter } from '../health/cluster-problems.ts';
 import { faultsOf } from '../health/region-faults.ts';
 import { PdError } from '../protocol/messages.ts';
 import type { StoreDescriptor } from '../protocol/meta.ts';
-import type { Recovery } from '../recovery/recovery.ts';
-import { hexKeysOf } from '../recovery/recovery.ts';
+import { hexKeysOf, type Recovery, type RecoveryHost } from '../recovery/recovery.ts';
 import type { ClusterView } from '../schedule/cluster-view.ts';
 import { SCHEDULERS, type ScheduleConfig, type SchedulerName } from '../schedule/config.ts';
 import { type Coordinator, LIMITS } from '../schedule/coordinator.ts';
@@ -34,7 +31,7 @@ import { explainStore } from '../schedule/explain-store.ts';
 import { type Settings, shownSettings, withSetting } from '../schedule/settings.ts';
 import { conditionOf } from '../schedule/store-condition.ts';
 import type { DurableState } from '../state/durable-state.ts';
-import { plansFor } from './admin-plans.ts';
+import { plansFor, regionOf } from './admin-plans.ts';
 import { columnarNodes, withColumnarNode, withoutColumnarNode } from './columnar-nodes.ts';
 import { hotRegions, hotStores } from './hot-region-admin.ts';
 import type { NoticeBoard } from './notice-board.ts';
@@ -42,20 +39,17 @@ import { placementStates, rangeOfHex, ruleChangeOf, rulesAfter, shownRules } fro
 import type { TroubleLog } from './trouble-log.ts';
 
 /** The parts of PlacementDriver that the administration API uses. */
-export interface AdminHost {
+export interface AdminHost extends Pick<RecoveryHost, 'state' | 'view' | 'change'> {
   readonly coordinator: Coordinator;
   readonly recovery: Recovery;
   readonly notices: NoticeBoard;
   readonly troubles: TroubleLog;
-  readonly state: DurableState;
-  view(): ClusterView;
   /** Returns all stores, including tombstones. */
   stores(): readonly StoreDescriptor[];
   removeStore(storeId: StoreId): Promise<void>;
   keepStore(storeId: StoreId): Promise<void>;
   raiseTimestamps(toMs: number): Promise<void>;
-  change(change: (state: DurableState) => DurableState): Promise<DurableState>;
-  nowMs(): number;
+  prepareIds(count: number): Promise<void>;
   /** Returns the GC state without expired barriers. */
   gcState(): FullGcState;
   memberVersions(): readonly ProcessVersion[];
@@ -66,13 +60,11 @@ const MAX_REGIONS = 100_000;
 const IDS_PER_OPERATOR = 10;
 
 export class ClusterAdmin implements PdAdmin {
-  readonly #driver: AdminHost;
-  readonly #prepareIds: (count: number) => Promise<void>;
+  readonly #host: AdminHost;
   readonly #health = new HealthReporter();
 
-  constructor(driver: AdminHost, prepareIds: (count: number) => Promise<void>) {
-    this.#driver = driver;
-    this.#prepareIds = prepareIds;
+  constructor(host: AdminHost) {
+    this.#host = host;
   }
 
   async ask<Question extends AdminQuestion>(question: Question): Promise<AdminAnswer<Question['kind']>> {
@@ -84,46 +76,46 @@ export class ClusterAdmin implements PdAdmin {
       case 'stores':
         return this.#stores();
       case 'health':
-        return this.#health.report(this.#driver.view());
+        return this.#health.report(this.#host.view());
       case 'regions':
         return this.#regions(question);
       case 'region':
-        return regionAnswer(this.#region(question.regionId), this.#driver.view());
+        return regionAnswer(regionOf(this.#host.view(), question.regionId), this.#host.view());
       case 'operators':
-        return this.#driver.coordinator.operators.running;
+        return this.#host.coordinator.operators.running;
       case 'schedulers':
         return this.#schedulers();
       case 'settings':
-        return shownSettings(this.#driver.view().config);
+        return shownSettings(this.#host.view().config);
       case 'safe-points':
         return this.#safePoints();
       case 'hot-regions':
-        return hotRegions(this.#driver.view(), question.flow);
+        return hotRegions(this.#host.view(), question.flow);
       case 'hot-stores':
-        return hotStores(this.#driver.view());
+        return hotStores(this.#host.view());
       case 'why-region':
-        return this.#whyRegion(question.regionId);
+        return explainRegion(this.#asked(), regionOf(this.#host.view(), question.regionId));
       case 'why-store':
         return this.#whyStore(question.storeId);
       case 'rules':
-        return shownRules(this.#driver.state.rules, this.#driver.view(), question.prefix);
+        return shownRules(this.#host.state().rules, this.#host.view(), question.prefix);
       case 'placement-states':
-        return placementStates(this.#driver.view(), this.#driver.coordinator.operators, question.ranges);
+        return placementStates(this.#host.view(), this.#host.coordinator.operators, question.ranges);
       case 'losses':
-        return this.#driver.recovery.losses(question.storeIds as readonly StoreId[]);
+        return this.#host.recovery.losses(question.storeIds as readonly StoreId[]);
       case 'recovery':
-        return this.#driver.recovery.record ?? null;
+        return this.#host.recovery.record ?? null;
       case 'columnar-nodes':
-        return columnarNodes(this.#driver.state);
+        return columnarNodes(this.#host.state());
       case 'join-columnar-node':
         return columnarNodes(await this.#changeColumnarNodes((state) => withColumnarNode(state, question.address)));
       case 'features':
         return this.#features();
       case 'activate-features':
-        await this.#driver.change((state) => withActiveVersion(state, question.version, this.#driver.memberVersions()));
+        await this.#host.change((state) => withActiveVersion(state, question.version, this.#host.memberVersions()));
         return this.#features();
       case 'await-notices':
-        return await this.#driver.notices.next(question.after);
+        return await this.#host.notices.next(question.after);
       case 'set':
         return await this.#set(() => [question.name, question.value]);
       default:
@@ -133,44 +125,44 @@ export class ClusterAdmin implements PdAdmin {
   }
 
   #features(): FeatureAnswer {
-    const { state } = this.#driver;
+    const state = this.#host.state();
     const leader = { process: 'the PD leader', version: NEWEST_FEATURE_VERSION };
-    const processes = [leader, ...this.#driver.memberVersions(), ...storeVersions(state.stores.values())];
+    const processes = [leader, ...this.#host.memberVersions(), ...storeVersions(state.stores.values())];
     return { activeVersion: activeVersionOf(state), processes };
   }
 
   async #changeColumnarNodes(change: (state: DurableState) => DurableState): Promise<DurableState> {
-    const state = await this.#driver.change(change);
-    this.#driver.notices.publish([COLUMNAR_NODES_TOPIC]);
+    const state = await this.#host.change(change);
+    this.#host.notices.publish([COLUMNAR_NODES_TOPIC]);
     return state;
   }
 
   async #act(question: AdminQuestion): Promise<void> {
     switch (question.kind) {
       case 'remove-store':
-        return await this.#driver.removeStore(question.storeId as StoreId);
+        return await this.#host.removeStore(question.storeId as StoreId);
       case 'keep-store':
-        return await this.#driver.keepStore(question.storeId as StoreId);
+        return await this.#host.keepStore(question.storeId as StoreId);
       case 'recover':
-        return await this.#driver.recovery.begin(question.storeIds as readonly StoreId[]);
+        return await this.#host.recovery.begin(question.storeIds as readonly StoreId[]);
       case 'raise-timestamps':
-        return await this.#driver.raiseTimestamps(question.toMs);
+        return await this.#host.raiseTimestamps(question.toMs);
       case 'change-rules':
         return await this.#changeRules(question);
       case 'remove-columnar-node':
         await this.#changeColumnarNodes((state) => withoutColumnarNode(state, question.address));
         return;
       case 'ranges-dropped': {
-        const view = this.#driver.view();
-        for (const range of question.ranges) this.#driver.coordinator.rangeDropped(rangeOfHex(range), view);
+        const view = this.#host.view();
+        for (const range of question.ranges) this.#host.coordinator.rangeDropped(rangeOfHex(range), view);
         return;
       }
       case 'publish-notices':
-        return this.#driver.notices.publish(question.topics);
+        return this.#host.notices.publish(question.topics);
       case 'add-operator':
         return await this.#begin(question.operator);
       case 'cancel-operator':
-        if (this.#driver.coordinator.operators.cancel(question.regionId as RegionId)) return;
+        if (this.#host.coordinator.operators.cancel(question.regionId as RegionId)) return;
         throw new PdError('invalid-value', `no operator is running for region ${question.regionId}`);
       case 'pause-scheduler':
       case 'resume-scheduler': {
@@ -192,26 +184,26 @@ export class ClusterAdmin implements PdAdmin {
   }
 
   async #set(next: (config: ScheduleConfig) => readonly [name: string, value: string]): Promise<Settings> {
-    await this.#driver.change((state) => {
-      const [name, value] = next(this.#driver.view().config);
+    await this.#host.change((state) => {
+      const [name, value] = next(this.#host.view().config);
       return { ...state, settings: withSetting(state.settings, name, value) };
     });
-    return shownSettings(this.#driver.view().config);
+    return shownSettings(this.#host.view().config);
   }
 
   async #changeRules(question: RuleChangeQuestion): Promise<void> {
     const change = ruleChangeOf(question);
-    const { state } = this.#driver;
-    if (question.isTrial === true) rulesAfter(state.rules, change, this.#driver.view());
-    else await this.#driver.change((now) => ({ ...now, rules: rulesAfter(now.rules, change, this.#driver.view()) }));
+    const state = this.#host.state();
+    if (question.isTrial === true) rulesAfter(state.rules, change, this.#host.view());
+    else await this.#host.change((now) => ({ ...now, rules: rulesAfter(now.rules, change, this.#host.view()) }));
   }
 
   async #begin(operator: AdminOperator): Promise<void> {
-    await this.#prepareIds(IDS_PER_OPERATOR);
-    const { operators } = this.#driver.coordinator;
-    const view = this.#driver.view();
+    await this.#host.prepareIds(IDS_PER_OPERATOR);
+    const { operators } = this.#host.coordinator;
+    const view = this.#host.view();
     const [first, second] = plansFor(view, operator);
-    this.#driver.coordinator.placedByAdmin(operator.regionId as RegionId, view.nowMs);
+    this.#host.coordinator.placedByAdmin(operator.regionId as RegionId, view.nowMs);
     if (first === undefined || (second === undefined && first.steps.length === 0)) return;
     const isTaken = second === undefined ? operators.add(first, view) : operators.addPair(first, second, view);
     if (isTaken) return;
@@ -219,8 +211,8 @@ export class ClusterAdmin implements PdAdmin {
   }
 
   #stores(): readonly StoreAnswer[] {
-    const view = this.#driver.view();
-    return this.#driver.stores().map((store) => {
+    const view = this.#host.view();
+    return this.#host.stores().map((store) => {
       const { storeId, address, statusAddress, version, labels, startedAtMs, lastHeartbeatMs } = store;
       const seen = view.stores.get(storeId);
       const load = view.regions.loadOf(storeId);
@@ -240,14 +232,14 @@ export class ClusterAdmin implements PdAdmin {
         pendingPeerCount: load.pendingCount,
         capacityBytes: seen?.heartbeat?.capacityBytes ?? null,
         availableBytes: seen?.heartbeat?.availableBytes ?? null,
-        troubles: seen === undefined ? [] : this.#driver.troubles.of(view, seen),
+        troubles: seen === undefined ? [] : this.#host.troubles.of(view, seen),
         syncMs: seen?.heartbeat?.syncMs ?? null,
       };
     });
   }
 
   #regions({ limit, storeId, fault }: Extract<AdminQuestion, { kind: 'regions' }>): readonly RegionAnswer[] {
-    const view = this.#driver.view();
+    const view = this.#host.view();
     const { regions } = view;
     const found: RegionAnswer[] = [];
     const candidates = storeId === undefined ? regions.values() : regions.peersOn(storeId as StoreId);
@@ -259,8 +251,8 @@ export class ClusterAdmin implements PdAdmin {
   }
 
   #schedulers(): readonly SchedulerAnswer[] {
-    const { config } = this.#driver.view();
-    const { operators } = this.#driver.coordinator;
+    const { config } = this.#host.view();
+    const { operators } = this.#host.coordinator;
     return SCHEDULERS.map((name) => {
       const { kind, limitOf } = LIMITS[name];
       const state = config.pausedSchedulers.includes(name) ? 'paused' : 'running';
@@ -269,7 +261,7 @@ export class ClusterAdmin implements PdAdmin {
   }
 
   #safePoints(): SafePointAnswer {
-    const gc = this.#driver.gcState();
+    const gc = this.#host.gcState();
     return {
       gcSafePoint: String(gc.gcSafePoint),
       txnSafePoint: String(gc.txnSafePoint),
@@ -281,10 +273,6 @@ export class ClusterAdmin implements PdAdmin {
     };
   }
 
-  #whyRegion(regionId: number): readonly Reason[] {
-    return explainRegion(this.#asked(), this.#region(regionId));
-  }
-
   #whyStore(storeId: number): readonly Reason[] {
     const store = this.#store(storeId);
     const asked = this.#asked();
@@ -294,22 +282,20 @@ export class ClusterAdmin implements PdAdmin {
 
   /** The address of the node that should lead PD, because its clients make most requests. */
   get pdHome(): string | undefined {
-    return this.#driver.recovery.isRunning ? undefined : this.#driver.coordinator.pdHome;
+    return this.#host.recovery.isRunning ? undefined : this.#host.coordinator.pdHome;
   }
 
   #asked(): Asked {
-    const { coordinator } = this.#driver;
-    return { ...coordinator.memory, view: coordinator.withMemory(this.#driver.view()) };
-  }
-
-  #region(regionId: number): RegionInfo {
-    const info = this.#driver.view().regions.get(regionId as RegionId);
-    if (info === undefined) throw new PdError('region-not-found', `region ${regionId} is not known`);
-    return info;
+    const { coordinator } = this.#host;
+    return {
+      operators: coordinator.operators,
+      startedAtMs: coordinator.startedAtMs,
+      view: coordinator.withMemory(this.#host.view()),
+    };
   }
 
   #store(storeId: number): StoreDescriptor {
-    const store = this.#driver.state.stores.get(storeId as StoreId);
+    const store = this.#host.state().stores.get(storeId as StoreId);
     if (store === undefined) throw new PdError('store-not-found', `store ${storeId} is not known`);
     return store;
   }

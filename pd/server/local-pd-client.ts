@@ -4,7 +4,8 @@
  */
 
 import type { Key, KeyRange, RegionId, StoreId, Ts, ValueOrPromise } from '../../base/index.ts';
-import type { AdminAnswer, AdminQuestion } from '../client/pd-admin.ts';
+import type { AdminQuestion } from '../client/admin-requests.ts';
+import type { AdminAnswer } from '../client/pd-admin.ts';
 import type { PdClient } from '../client/pd-client.ts';
 import type {
   GcState,
@@ -85,10 +86,6 @@ export class LocalPdClient implements PdClient {
 
   async getRegion(regionKey: Key): Promise<RegionWithLeader | undefined> {
     return answer(this.#driver.getRegion(regionKey));
-  }
-
-  async getPrevRegion(regionKey: Key): Promise<RegionWithLeader | undefined> {
-    return answer(this.#driver.getPrevRegion(regionKey));
   }
 
   async getRegionById(regionId: RegionId): Promise<RegionWithLeader | undefined> {

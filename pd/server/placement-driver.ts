@@ -36,7 +36,7 @@ import {
 } from '../cluster/gc.ts';
 import { HotRegions } from '../cluster/hot-regions.ts';
 import { infoOfHeartbeat, peerOnStore, type RegionInfo, unheardInfo } from '../cluster/region-info.ts';
-import { RegionTree } from '../cluster/region-tree.ts';
+import type { RegionTree } from '../cluster/region-tree.ts';
 import { StoreReports } from '../cluster/store-reports.ts';
 import {
   checkBootstrap,
@@ -57,16 +57,18 @@ import {
 } from '../protocol/messages.ts';
 import { compareEpochs, type Region, type StoreDescriptor } from '../protocol/meta.ts';
 import type { Inventory, RecoveryOrders } from '../protocol/recovery-orders.ts';
-import { Recovery } from '../recovery/recovery.ts';
+import { Recovery, type RecoveryHost } from '../recovery/recovery.ts';
 import type { ClusterView, StoreView } from '../schedule/cluster-view.ts';
 import { DEFAULT_SCHEDULE, type ScheduleConfig } from '../schedule/config.ts';
 import { Coordinator } from '../schedule/coordinator.ts';
 import type { OperatorRecord } from '../schedule/operator-controller.ts';
 import { isMissing } from '../schedule/quorum.ts';
+import { defaultRule, type RuleGroups } from '../schedule/rules/placement-rule.ts';
+import { RuleBook } from '../schedule/rules/rule-book.ts';
 import { type Settings, scheduleWith } from '../schedule/settings.ts';
 import { conditionOf, type StoreCondition } from '../schedule/store-condition.ts';
 import { AddressClaims } from '../schedule/store-replacement.ts';
-import { type DurableState, newClusterState, StateFile, type StateKeeper } from '../state/durable-state.ts';
+import { type DurableState, newClusterState, openStateFile, type StateKeeper } from '../state/durable-state.ts';
 import { RegionFile } from '../state/region-file.ts';
 import { BarrierClock } from './barrier-clock.ts';
 import type { BoundedOracle } from './bounded-oracle.ts';
@@ -74,7 +76,6 @@ import { ClusterAdmin } from './cluster-admin.ts';
 import { IdAllocator } from './id-allocator.ts';
 import { LocalOracle } from './local-oracle.ts';
 import { NoticeBoard } from './notice-board.ts';
-import { RuleView } from './rule-view.ts';
 import { TroubleLog } from './trouble-log.ts';
 
 export interface PlacementDriverOptions {
@@ -99,14 +100,10 @@ export interface DriverParts {
   readonly state: StateKeeper;
   /** The PlacementDriver closes the oracle. */
   readonly oracle: BoundedOracle;
-  /** The previously known regions, none of which has sent a heartbeat yet. */
-  readonly regions: RegionTree;
-  /** Called when the regions have changed enough to be saved again. */
-  readonly regionsChanged: () => void;
+  /** The previously known regions, none of which has sent a heartbeat yet. The PlacementDriver closes the file. */
+  readonly regions: RegionFile;
   /** Returns the feature versions of the other PD members. It is 0 for a member that has not been heard from. */
   readonly memberVersions?: () => readonly ProcessVersion[];
-  /** Called when the PlacementDriver closes. */
-  readonly closed?: () => Promise<void>;
 }
 
 const MAX_SCANNED_REGIONS = 100_000;
@@ -150,7 +147,7 @@ export class PlacementDriver {
   readonly admin: ClusterAdmin;
   readonly recovery: Recovery;
   readonly #coordinator = new Coordinator();
-  readonly #rules = new RuleView();
+  #lastRules: { readonly groups: RuleGroups; readonly config: ScheduleConfig; readonly book: RuleBook } | undefined;
   readonly #notices: NoticeBoard;
   readonly #ticks: PeriodicTask;
   readonly #barrierClock: BarrierClock;
@@ -167,12 +164,20 @@ export class PlacementDriver {
     this.#ids = new IdAllocator(state);
     this.#ids.skipTo(idsUsedBy(env.clock.nowMs(), state.state));
     this.#oracle = oracle;
-    this.#tree = regions;
+    this.#tree = regions.tree;
     this.#startSchedule = { ...DEFAULT_SCHEDULE, ...schedule };
-    this.recovery = this.#newRecovery();
+    const host: RecoveryHost = {
+      logger,
+      state: () => this.#state,
+      view: () => this.#view(),
+      change: (change) => this.#change(change),
+      allocateIds: (count) => this.allocateIds(count),
+      nowMs: () => env.clock.nowMs(),
+    };
+    this.recovery = new Recovery(host);
     this.#notices = new NoticeBoard(env);
     this.#troubles = new TroubleLog(logger);
-    this.admin = this.#newAdmin();
+    this.admin = this.#newAdmin(host);
     this.clusterId = state.state.clusterId;
     this.#ticks = new PeriodicTask({ timers: env.timers, intervalMs: TICK_MS, round: () => this.#tick() });
     this.#ticks.start();
@@ -187,21 +192,16 @@ export class PlacementDriver {
       const clusterId = options.clusterId ?? BigInt(1 + random.below(2 ** CLUSTER_ID_BITS));
       return newClusterState(clusterId, clock.nowMs());
     };
-    const state = await StateFile.open(disk, `${directory}/cluster`, newState);
+    const state = await openStateFile(disk, `${directory}/cluster`, newState);
     const oracle = await LocalOracle.open({
       clock,
       disk,
       path: `${directory}/tso`,
       wasUsed: options.clusterId !== undefined,
     });
-    const regions = new RegionTree();
-    const { bootstrapRegion } = state.state;
-    if (bootstrapRegion !== undefined) regions.put(unheardInfo(bootstrapRegion, bootstrapRegion.peers[0]));
-    const file = new RegionFile(disk, timers, `${directory}/regions`, regions);
-    await file.load();
-    const regionsChanged = (): void => file.changed();
-    const closed = (): Promise<void> => file.close();
-    return new PlacementDriver({ env, logger, schedule, state, oracle, regions, regionsChanged, closed });
+    const regions = new RegionFile(disk, timers, `${directory}/regions`, state.state.bootstrapRegion);
+    await regions.load();
+    return new PlacementDriver({ env, logger, schedule, state, oracle, regions });
   }
 
   getTs(): ValueOrPromise<Ts> {
@@ -554,7 +554,7 @@ export class PlacementDriver {
     this.#isClosed = true;
     this.#ticks.close();
     this.#notices.close();
-    await this.#parts.closed?.();
+    await this.#parts.regions.close();
     await this.#oracle.close();
   }
 
@@ -574,30 +574,21 @@ export class PlacementDriver {
     return this.#lastSchedule.config;
   }
 
-  #newRecovery(): Recovery {
-    const state = (): DurableState => this.#state;
-    return new Recovery({
-      logger: this.#logger,
-      get state() {
-        return state();
-      },
-      view: () => this.#view(),
-      change: (change) => this.#change(change),
-      allocateIds: (count) => this.allocateIds(count),
-      nowMs: () => this.#env.clock.nowMs(),
-    });
+  /** The resolved placement rules. They are rebuilt only when the rule groups or the scheduling configuration change. */
+  get #rules(): RuleBook {
+    const [groups, config] = [this.#state.rules, this.#schedule];
+    if (this.#lastRules?.groups !== groups || this.#lastRules.config !== config)
+      this.#lastRules = { groups, config, book: new RuleBook(groups, defaultRule(config)) };
+    return this.#lastRules.book;
   }
 
-  #newAdmin(): ClusterAdmin {
-    const state = (): DurableState => this.#state;
-    const driver = {
+  #newAdmin(host: RecoveryHost): ClusterAdmin {
+    return new ClusterAdmin({
+      ...host,
       coordinator: this.#coordinator,
       recovery: this.recovery,
       notices: this.#notices,
       troubles: this.#troubles,
-      get state() {
-        return state();
-      },
       view: () => {
         this.#checkBootstrapped();
         return this.#view();
@@ -608,10 +599,8 @@ export class PlacementDriver {
       gcState: () => this.gcState,
       memberVersions: () => this.#memberVersions(),
       raiseTimestamps: (toMs: number) => this.#raiseTimestamps(toMs),
-      change: (change: (now: DurableState) => DurableState) => this.#change(change),
-      nowMs: () => this.#env.clock.nowMs(),
-    };
-    return new ClusterAdmin(driver, (count) => durably(() => this.#ids.prepare(count)));
+      prepareIds: (count) => durably(() => this.#ids.prepare(count)),
+    });
   }
 
   /** Throws PdError unless `claimant` may take the address of `former`. */
@@ -656,7 +645,7 @@ export class PlacementDriver {
     this.recovery.tick();
     if (this.recovery.isRunning) return;
     for (const instruction of this.#coordinator.tick(view)) this.#send(instruction);
-    this.#buryEmptyStores();
+    this.#tombstoneEmptyStores();
   }
 
   #send(instruction: RegionInstruction): void {
@@ -680,7 +669,7 @@ export class PlacementDriver {
       config: this.#schedule,
       nowMs,
       regions: this.#tree,
-      rules: this.#rules.of(this.#state.rules, this.#schedule),
+      rules: this.#rules,
       hot: this.#hot,
       stores,
       takePeerId: () => this.#ids.takeNow() as PeerId | undefined,
@@ -688,7 +677,7 @@ export class PlacementDriver {
   }
 
   /** Turns offline stores without any peers into tombstones. */
-  #buryEmptyStores(): void {
+  #tombstoneEmptyStores(): void {
     for (const { storeId, state } of this.#state.stores.values()) {
       if (state !== 'offline' || this.#tree.loadOf(storeId).peerCount > 0 || this.#stillReportsRegions(storeId))
         continue;
@@ -720,7 +709,7 @@ export class PlacementDriver {
 
   #take(info: RegionInfo, known = this.#tree.get(info.region.regionId)): boolean {
     if (!this.#tree.put(info)) return false;
-    if (known === undefined || isWorthSaving(known, info)) this.#parts.regionsChanged();
+    if (known === undefined || isWorthSaving(known, info)) this.#parts.regions.changed();
     return true;
   }
 

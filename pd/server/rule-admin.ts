@@ -4,13 +4,15 @@
 
 import type { KeyRange } from '../../base/index.ts';
 import { type Key, keyFromBytes } from '../../base/index.ts';
-import type { AdminAnswer, HexRange, PlacementState, RuleChangeQuestion } from '../client/pd-admin.ts';
+import type { RuleChangeQuestion } from '../client/admin-requests.ts';
+import type { AdminAnswer, HexRange, PlacementState } from '../client/pd-admin.ts';
 import { isHealthy, type RegionInfo } from '../cluster/region-info.ts';
 import { PdError } from '../protocol/messages.ts';
 import type { ClusterView } from '../schedule/cluster-view.ts';
 import type { OperatorController } from '../schedule/operator-controller.ts';
 import { fitRegion, satisfiesRules } from '../schedule/rules/fit.ts';
-import { DEFAULT_GROUP, DEFAULT_RULE, defaultRule, type RuleGroups } from '../schedule/rules/placement-rule.ts';
+import { defaultRule, type RuleGroups } from '../schedule/rules/placement-rule.ts';
+import { withDefault } from '../schedule/rules/rule-book.ts';
 import { changedRules, type RuleChange } from '../schedule/rules/rule-changes.ts';
 import { groupJson, groupOf, ruleOf } from '../schedule/rules/rule-json.ts';
 
@@ -18,9 +20,7 @@ const HEX = /^([0-9a-f]{2})*$/i;
 
 /** Lists the rule groups, including the default rule even if it was never set explicitly. */
 export function shownRules(groups: RuleGroups, { config }: ClusterView, prefix: string): AdminAnswer<'rules'> {
-  const own = groups.get(DEFAULT_GROUP) ?? { id: DEFAULT_GROUP, index: 0, override: false, rules: [] };
-  const rules = own.rules.some(({ id }) => id === DEFAULT_RULE) ? own.rules : [defaultRule(config), ...own.rules];
-  return [{ ...own, rules }, ...[...groups.values()].filter(({ id }) => id !== DEFAULT_GROUP)]
+  return withDefault(groups, defaultRule(config))
     .filter(({ id }) => id.startsWith(prefix))
     .map(groupJson);
 }

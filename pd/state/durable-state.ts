@@ -69,13 +69,43 @@ export function newClusterState(clusterId: bigint, createdAtMs: number): Durable
 }
 
 /** The storage of PD's state: a local file, or the Raft log of a PD group. */
-export interface StateKeeper {
-  readonly state: DurableState;
+interface StateStorage {
+  /** Called before each change. Throws if this PD may no longer change the state. */
+  checkWritable?(): void;
+  /** Resolves when the state is durable. An unchanged state is not saved. */
+  save(state: DurableState): Promise<void>;
+}
+
+/** Holds the state in memory and serializes its changes. */
+export class StateKeeper {
+  readonly #storage: StateStorage;
+  #state: DurableState;
+  #tail: Promise<unknown> = Promise.resolve();
+
+  constructor(state: DurableState, storage: StateStorage) {
+    this.#state = state;
+    this.#storage = storage;
+  }
+
+  get state(): DurableState {
+    return this.#state;
+  }
+
   /**
    * Applies `change` to the latest state, after all earlier changes, and resolves with the result once it is durable.
    * Rejects if `change` throws or the write fails, and the state in memory is then unchanged.
    */
-  change(change: (state: DurableState) => DurableState): Promise<DurableState>;
+  change(change: (state: DurableState) => DurableState): Promise<DurableState> {
+    const changed = this.#tail.then(async () => {
+      this.#storage.checkWritable?.();
+      const next = change(this.#state);
+      if (next !== this.#state) await this.#storage.save(next);
+      this.#state = next;
+      return next;
+    });
+    this.#tail = changed.catch(reportIfBug);
+    return changed;
+  }
 }
 
 /** The JSON form of the state. Bigints are stored as strings, and maps as lists. */
@@ -213,40 +243,11 @@ function whyIncompatible({ format, featureVersion }: StateRecord & { readonly fo
   return format > FORMAT ? `it has format ${format}, this version reads ${FORMAT}` : whyTooNew('it', featureVersion);
 }
 
-export class StateFile implements StateKeeper {
-  readonly #disk: Disk;
-  readonly #path: string;
-  #state: DurableState;
-  #tail: Promise<unknown> = Promise.resolve();
-
-  private constructor(disk: Disk, path: string, state: DurableState) {
-    this.#disk = disk;
-    this.#path = path;
-    this.#state = state;
-  }
-
-  /** Reads the file, or creates it for a new cluster. Rejects if it exists but cannot be read. */
-  static async open(disk: Disk, path: string, newState: () => DurableState): Promise<StateFile> {
-    const bytes = await disk.readFile(path);
-    if (bytes !== undefined) return new StateFile(disk, path, decodeState(bytes, path));
-    const state = newState();
-    await disk.replaceFile(path, encodeState(state));
-    return new StateFile(disk, path, state);
-  }
-
-  get state(): DurableState {
-    return this.#state;
-  }
-
-  /** Rejects with DiskError if the write fails. An unchanged state is not written. */
-  change(change: (state: DurableState) => DurableState): Promise<DurableState> {
-    const turn = this.#tail.then(async () => {
-      const next = change(this.#state);
-      if (next !== this.#state) await this.#disk.replaceFile(this.#path, encodeState(next));
-      this.#state = next;
-      return next;
-    });
-    this.#tail = turn.catch(reportIfBug);
-    return turn;
-  }
+/** Reads the file, or creates it for a new cluster. Rejects if it exists but cannot be read. */
+export async function openStateFile(disk: Disk, path: string, newState: () => DurableState): Promise<StateKeeper> {
+  const save = (state: DurableState): Promise<void> => disk.replaceFile(path, encodeState(state));
+  const bytes = await disk.readFile(path);
+  const state = bytes === undefined ? newState() : decodeState(bytes, path);
+  if (bytes === undefined) await save(state);
+  return new StateKeeper(state, { save });
 }

@@ -23,8 +23,8 @@ import {
   yieldNow,
 } from '../../base/index.ts';
 import { type RegionInfo, unheardInfo } from '../cluster/region-info.ts';
-import type { RegionTree } from '../cluster/region-tree.ts';
-import type { PeerRole } from '../protocol/meta.ts';
+import { RegionTree } from '../cluster/region-tree.ts';
+import type { PeerRole, Region } from '../protocol/meta.ts';
 
 const SAVE_INTERVAL_MS = 5000;
 /** With more regions, the save interval grows in proportion, so that saving takes a constant share of the time. */
@@ -50,18 +50,19 @@ export class RegionFile {
   readonly #disk: Disk;
   readonly #timers: Timers;
   readonly #path: string;
-  readonly #tree: RegionTree;
+  readonly tree = new RegionTree();
   #isChanged = false;
   #isSaving = false;
   #saving: Promise<void> | undefined;
   #timer: TimerHandle | undefined;
   #isClosed = false;
 
-  constructor(disk: Disk, timers: Timers, path: string, tree: RegionTree) {
+  /** The tree starts with the region that bootstrapped the cluster, if there is one. */
+  constructor(disk: Disk, timers: Timers, path: string, firstRegion?: Region) {
     this.#disk = disk;
     this.#timers = timers;
     this.#path = path;
-    this.#tree = tree;
+    if (firstRegion !== undefined) this.tree.put(unheardInfo(firstRegion, firstRegion.peers[0]));
   }
 
   /** Loads the file into the tree. A damaged file is ignored. Rejects with DiskError. */
@@ -85,7 +86,7 @@ export class RegionFile {
     this.#isChanged = true;
     if (this.#isSaving || this.#isClosed) return;
     this.#isSaving = true;
-    const intervals = Math.max(1, this.#tree.size / REGIONS_PER_INTERVAL);
+    const intervals = Math.max(1, this.tree.size / REGIONS_PER_INTERVAL);
     this.#timer = this.#timers.after(intervals * SAVE_INTERVAL_MS, () => {
       this.#saving = this.#save();
     });
@@ -116,7 +117,7 @@ export class RegionFile {
     const pieces: Buffer[] = [];
     let start: Key | undefined = MIN_KEY;
     while (start !== undefined) {
-      const infos: readonly RegionInfo[] = this.#tree.scan({ start }, REGIONS_PER_SLICE);
+      const infos: readonly RegionInfo[] = this.tree.scan({ start }, REGIONS_PER_SLICE);
       const text = infos.map((info) => JSON.stringify(recordOf(info))).join();
       if (infos.length > 0) pieces.push(Buffer.from(pieces.length === 0 ? text : `,${text}`));
       start = infos.length < REGIONS_PER_SLICE ? undefined : infos.at(-1)?.region.range.end;
@@ -141,7 +142,7 @@ export class RegionFile {
       epoch: { confVer, version },
       peers,
     };
-    this.#tree.put(
+    this.tree.put(
       unheardInfo(
         region,
         peers.find(({ peerId }) => peerId === leaderId),

@@ -17,6 +17,7 @@ import { fitPeers, fitRegion, misfitsWithLeader, type RegionFit, type RuleFit } 
 import { isolationOf, locationLabelsOf, locationText, storesToIsolateFrom } from '../rules/isolation.ts';
 import { labelOf, type PlacementRule } from '../rules/placement-rule.ts';
 import { Scores } from '../scores.ts';
+import { asVoter } from '../step.ts';
 
 /** Returns the next operator for the region, or undefined if it satisfies its rules or nothing can be done now. */
 export function checkRules(
@@ -175,10 +176,6 @@ class Members {
     }
     return this.#learners.some(isFutureVoter) ? 'demote-voter' : undefined;
   }
-}
-
-function asVoter(peer: PeerDescriptor): PeerDescriptor {
-  return peer.role === 'voter' ? peer : { ...peer, role: 'voter' };
 }
 
 /* ------------------------------------------------------------------ leaders */

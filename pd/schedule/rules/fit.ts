@@ -88,12 +88,12 @@ class Search {
   }
 
   best(peers: readonly PeerDescriptor[]): Found {
-    this.#look(peers, { fits: [], cost: [0, 0, 0, 0] });
+    this.#extend(peers, { fits: [], cost: [0, 0, 0, 0] });
     return this.#best ?? { fits: this.#rules.map((rule) => ({ rule, peers: [] })), cost: [0, 0, 0, 0] };
   }
 
   /** Extends a partial assignment to the next rule, using the remaining peers. */
-  #look(free: readonly PeerDescriptor[], sofar: Found): void {
+  #extend(free: readonly PeerDescriptor[], sofar: Found): void {
     const rule = this.#rules[sofar.fits.length];
     if (rule === undefined) {
       this.#tries++;
@@ -113,7 +113,7 @@ class Search {
       const cost = add(sofar.cost, this.#cost(rule, peers));
       if (this.#best !== undefined && cost[0] > this.#best.cost[0]) continue;
       const rest = free.filter((peer) => !peers.includes(peer));
-      this.#look(rest, { fits: [...sofar.fits, { rule, peers }], cost });
+      this.#extend(rest, { fits: [...sofar.fits, { rule, peers }], cost });
     }
   }
 

@@ -3,7 +3,7 @@
  * of key ranges, such that the same rules apply throughout each range.
  */
 
-import { type Key, type KeyRange, MIN_KEY, partitionPoint } from '../../../base/index.ts';
+import { groupBy, type Key, type KeyRange, MIN_KEY, partitionPoint } from '../../../base/index.ts';
 import { DEFAULT_GROUP, DEFAULT_RULE, type PlacementRule, type RuleGroup, type RuleGroups } from './placement-rule.ts';
 
 export interface RuleRange {
@@ -52,12 +52,11 @@ export class RuleBook {
   }
 }
 
-function withDefault(groups: RuleGroups, fallback: PlacementRule): readonly RuleGroup[] {
-  const known = groups.get(DEFAULT_GROUP);
-  if (known?.rules.some(({ id }) => id === DEFAULT_RULE)) return [...groups.values()];
-  const others = [...groups.values()].filter(({ id }) => id !== DEFAULT_GROUP);
-  const base = known ?? { id: DEFAULT_GROUP, index: 0, override: false, rules: [] };
-  return [...others, { ...base, rules: [fallback, ...base.rules] }];
+/** Returns the groups, starting with the default group. It has `fallback` unless the default rule was replaced. */
+export function withDefault(groups: RuleGroups, fallback: PlacementRule): readonly RuleGroup[] {
+  const own = groups.get(DEFAULT_GROUP) ?? { id: DEFAULT_GROUP, index: 0, override: false, rules: [] };
+  const rules = own.rules.some(({ id }) => id === DEFAULT_RULE) ? own.rules : [fallback, ...own.rules];
+  return [{ ...own, rules }, ...[...groups.values()].filter(({ id }) => id !== DEFAULT_GROUP)];
 }
 
 function compareTexts(a: string, b: string): number {
@@ -75,8 +74,8 @@ function ranked(groups: readonly RuleGroup[]): readonly Ranked[] {
 
 /** Sweeps over the key space, tracking the rules that are active at each point. */
 function layOver(rules: readonly Ranked[]): readonly RuleRange[] {
-  const begins = groupedBy(rules, ({ rule }) => rule.start);
-  const ends = groupedBy(rules, ({ rule }) => rule.end);
+  const begins = groupBy(rules, ({ rule }) => rule.start);
+  const ends = groupBy(rules, ({ rule }) => rule.end);
   const points = [...new Set([MIN_KEY, ...begins.keys(), ...ends.keys()])].filter((key) => key !== undefined).sort();
   const active = new Set<Ranked>();
   const ranges: RuleRange[] = [];
@@ -92,21 +91,8 @@ function layOver(rules: readonly Ranked[]): readonly RuleRange[] {
   return ranges;
 }
 
-function groupedBy(
-  rules: readonly Ranked[],
-  keyOf: (one: Ranked) => Key | undefined,
-): ReadonlyMap<Key | undefined, readonly Ranked[]> {
-  const groups = new Map<Key | undefined, Ranked[]>();
-  for (const one of rules) {
-    const known = groups.get(keyOf(one));
-    if (known === undefined) groups.set(keyOf(one), [one]);
-    else known.push(one);
-  }
-  return groups;
-}
-
 /** Returns the fields that determine a rule's effect. Adjacent ranges with equivalent rules need no boundary. */
-function meaningOf({ role, count, constraints, locationLabels, isolationLevel }: PlacementRule): unknown {
+export function meaningOf({ role, count, constraints, locationLabels, isolationLevel }: PlacementRule): unknown {
   return [role, count, constraints, locationLabels ?? null, isolationLevel ?? null];
 }
 

@@ -5,7 +5,7 @@
  */
 
 import { keyToBytes } from '../../../base/index.ts';
-import { PdError } from '../../protocol/messages.ts';
+import { refuse } from '../../protocol/messages.ts';
 import type { StoreDescriptor } from '../../protocol/meta.ts';
 import {
   admitsStore,
@@ -16,7 +16,7 @@ import {
   type RuleGroup,
   type RuleGroups,
 } from './placement-rule.ts';
-import { RuleBook } from './rule-book.ts';
+import { meaningOf, RuleBook } from './rule-book.ts';
 
 export interface RuleChange {
   /** Each group replaces the group with the same id. */
@@ -55,10 +55,6 @@ export function changedRules(groups: RuleGroups, change: RuleChange, surrounding
   return next;
 }
 
-function refuse(message: string): never {
-  throw new PdError('invalid-value', message);
-}
-
 function drop(groups: Map<string, RuleGroup>, groupId: string, id: string | undefined): void {
   const group = groups.get(groupId);
   if (id === undefined) {
@@ -73,12 +69,7 @@ function drop(groups: Map<string, RuleGroup>, groupId: string, id: string | unde
 
 /** Returns one rule for each distinct effect. A partitioned table has the same rule once per partition. */
 function distinct(rules: readonly PlacementRule[]): Iterable<PlacementRule> {
-  const byMeaning = new Map<string, PlacementRule>();
-  for (const rule of rules) {
-    const { constraints, locationLabels, isolationLevel, count, role } = rule;
-    byMeaning.set(JSON.stringify([constraints, locationLabels, isolationLevel, count, role]), rule);
-  }
-  return byMeaning.values();
+  return new Map(rules.map((rule) => [JSON.stringify(meaningOf(rule)), rule])).values();
 }
 
 function checkRule(rule: PlacementRule, stores: readonly Pick<StoreDescriptor, 'labels'>[]): void {

@@ -1,7 +1,7 @@
 /** Parses and formats placement rules in the JSON format of TiKV's PD, which is used both for input and for storage. */
 
 import { type Key, keyFromBytes, keyToBytes, reportIfBug } from '../../../base/index.ts';
-import { PdError } from '../../protocol/messages.ts';
+import { refuse } from '../../protocol/messages.ts';
 import {
   CONSTRAINT_OPERATORS,
   type LabelConstraint,
@@ -174,10 +174,6 @@ export function groupsOfRecord(groups: readonly unknown[]): RuleGroups {
 /* ------------------------------------------------------------------ fields */
 
 type Fields = Readonly<Record<string, unknown>>;
-
-function refuse(message: string): never {
-  throw new PdError('invalid-value', message);
-}
 
 function shown(value: unknown): string {
   return value === undefined ? 'nothing' : JSON.stringify(value).slice(0, MAX_TEXT);

@@ -16,6 +16,7 @@ import { cpuOf, hasRoom, refusalToRelieve } from '../saturation.ts';
 import { canTakePeer } from '../scores.ts';
 import { splitPays } from '../split-trials.ts';
 import { isMovable, isValidMove, planMove } from './balance-region.ts';
+import { leastLoaded } from './scatter.ts';
 
 /**
  * TOLERANCE is the accepted load above the average. LEAST_GAP is the margin by which a move must improve on the
@@ -120,14 +121,6 @@ interface Candidate extends Busy {
 function isWorth({ loads, from }: Busy, to: StoreId, work: number): boolean {
   const [source, target] = [loads.get(from) ?? 0, loads.get(to)];
   return target !== undefined && target + work <= source * (1 - LEAST_GAP);
-}
-
-function leastLoaded(loads: Busy['loads'], stores: readonly StoreId[]): StoreId | undefined {
-  const loadOf = (storeId: StoreId): number => loads.get(storeId) ?? 0;
-  return stores.reduce<StoreId | undefined>(
-    (least, storeId) => (least === undefined || loadOf(storeId) < loadOf(least) ? storeId : least),
-    undefined,
-  );
 }
 
 function bestTransfer(view: ClusterView, _operators: OperatorController, candidate: Candidate): Shift | undefined {

@@ -35,9 +35,10 @@ export function scatter(view: ClusterView, regionIds: readonly RegionId[]): Scat
     }
     const voters = peers.filter(isFutureVoter);
     const moved = { ...info, region: { ...info.region, peers } };
-    const leaderStore = least(
-      voters.filter((peer) => mayLeadBy(view, moved, peer)).map(({ storeId }) => storeId),
+    const leaderStore = leastLoaded(
       leaderCounts,
+      voters.filter((peer) => mayLeadBy(view, moved, peer)).map(({ storeId }) => storeId),
+
       info.leader.storeId,
     );
     for (const { storeId } of peers) add(peerCounts, storeId);
@@ -70,7 +71,7 @@ function choosePeers(
         storeId === peer.storeId ||
         (peerOnStore(now.region, storeId) === undefined && mayMoveBy(view, now, peer.storeId, storeId)),
     );
-    const storeId = least(fitting, counts, peer.storeId);
+    const storeId = leastLoaded(counts, fitting, peer.storeId);
     if (storeId === undefined) return undefined;
     if (storeId === peer.storeId) continue;
     const peerId = peerOnStore(info.region, storeId)?.peerId ?? view.takePeerId();
@@ -81,10 +82,10 @@ function choosePeers(
 }
 
 /** Returns the store with the lowest count. `preferred` wins a tie. */
-function least(
-  stores: readonly StoreId[],
+export function leastLoaded(
   counts: ReadonlyMap<StoreId, number>,
-  preferred: StoreId | undefined,
+  stores: readonly StoreId[],
+  preferred?: StoreId,
 ): StoreId | undefined {
   const countOf = (storeId: StoreId): number => counts.get(storeId) ?? 0;
   return stores.reduce<StoreId | undefined>((best, storeId) => {

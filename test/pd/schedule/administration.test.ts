@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseQuestion } from '../../../pd/client/pd-admin.ts';
+import { parseQuestion } from '../../../pd/client/admin-requests.ts';
 import type { AdminAnswer, AdminQuestion } from '../../../pd/index.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
 import { SyntheticCluster } from '../support/synthetic-cluster.ts';

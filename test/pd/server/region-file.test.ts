@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SeededRandom } from '../../../base/index.ts';
 import { unheardInfo } from '../../../pd/cluster/region-info.ts';
-import { RegionTree } from '../../../pd/cluster/region-tree.ts';
 import { RegionFile } from '../../../pd/state/region-file.ts';
 import { SimulatedDisk, SimulatedWorld } from '../../simulation/env/index.ts';
 import { aRegion } from '../support/fixtures.ts';
@@ -26,8 +25,8 @@ test('closing the region file waits for the running write and then saves later c
   const { timers } = world.machine('pd');
   const disk = new WatchedDisk({ queue: world.queue, random: new SeededRandom(1) });
   disk.slowdown = 1000;
-  const tree = new RegionTree();
-  const file = new RegionFile(disk, timers, PATH, tree);
+  const file = new RegionFile(disk, timers, PATH);
+  const { tree } = file;
 
   tree.put(unheardInfo(aRegion({ id: 2, end: 'm' }), undefined));
   file.changed();
@@ -39,10 +38,10 @@ test('closing the region file waits for the running write and then saves later c
   assert.equal(disk.mostUnderWay, 1);
   assert.equal(disk.underWay, 0);
 
-  const found = new RegionTree();
-  await world.settle(new RegionFile(disk, timers, PATH, found).load());
+  const found = new RegionFile(disk, timers, PATH);
+  await world.settle(found.load());
   assert.deepEqual(
-    [...found.values()].map(({ region }) => region.regionId),
+    [...found.tree.values()].map(({ region }) => region.regionId),
     [2, 3],
   );
 });
@@ -52,7 +51,7 @@ test('closing the region file waits for the running write when there are no late
   const { timers } = world.machine('pd');
   const disk = new WatchedDisk({ queue: world.queue, random: new SeededRandom(1) });
   disk.slowdown = 1000;
-  const file = new RegionFile(disk, timers, PATH, new RegionTree());
+  const file = new RegionFile(disk, timers, PATH);
   file.changed();
   await world.run(5001);
   await world.settle(file.close());

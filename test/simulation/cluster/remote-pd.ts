@@ -145,10 +145,6 @@ export class RemotePd implements PdClient {
     return this.#call((pd) => pd.getRegion(regionKey));
   }
 
-  getPrevRegion(regionKey: Key): Promise<RegionWithLeader | undefined> {
-    return this.#call((pd) => pd.getPrevRegion(regionKey));
-  }
-
   getRegionById(regionId: RegionId): Promise<RegionWithLeader | undefined> {
     return this.#call((pd) => pd.getRegionById(regionId));
   }
