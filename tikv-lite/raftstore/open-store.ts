@@ -65,15 +65,15 @@ export interface StoreOptions {
   /** Created if it does not exist. */
   readonly directory: string;
   /** Memory for hot ranges of the data family; default 256 MB, filled as ranges are read. 0 turns the cache off. */
-  readonly cacheBytes?: number;
+  readonly cacheBytes?: number | undefined;
   /** False turns off all caches and shortcuts (see tikv-lite/README.md). The default is true. */
   readonly shortcuts?: boolean | undefined;
   /** The engine's block cache; default 64 MB. */
-  readonly blockCacheBytes?: number;
+  readonly blockCacheBytes?: number | undefined;
   /** The size of one memtable of the engine. */
-  readonly writeBufferBytes?: number;
+  readonly writeBufferBytes?: number | undefined;
   /** Size of a log segment, at least 256 KB; default 16 MB. Three quarters of it bound a proposal, too. */
-  readonly segmentBytes?: number;
+  readonly segmentBytes?: number | undefined;
   /** The limit on proposals in flight over all regions; beyond it, 'server-is-busy'. Default 100 MB. */
   readonly maxProposalBytes?: number | undefined;
   readonly observers?: readonly RegionObserver[];
@@ -82,11 +82,11 @@ export interface StoreOptions {
   readonly largeEntries?: LargeEntrySupport | undefined;
   /** The features that the store may use; by default all. */
   readonly features?: ActiveFeatures | undefined;
-  readonly logger?: Logger;
+  readonly logger?: Logger | undefined;
   /** The engine to use instead of LevelDB below `directory`. */
-  readonly openEngine?: () => Promise<KvEngine>;
+  readonly openEngine?: (() => Promise<KvEngine>) | undefined;
   /** The raft log to use instead of `openRaftLog`'s. */
-  readonly openLog?: (options: RaftLogOptions) => Promise<RaftLog>;
+  readonly openLog?: ((options: RaftLogOptions) => Promise<RaftLog>) | undefined;
   /** What a new store begins with; by default store 1 with a region of its own over the whole key space. */
   readonly bootstrap?: Bootstrap;
   /** The result of `claimDirectory`, if the caller has already called it. The store releases it. */

@@ -4,6 +4,7 @@
  */
 
 import { type Clock, type Key, type KeyRange, type KvPair, keyToBytes } from '../../base/index.ts';
+import { clip } from '../kv/key-tree.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
 import { rawKey, rawRange, userKeyOfRaw } from '../kv/raw-keys.ts';
 import { RegionError, type RegionKv } from '../raftstore/region-kv.ts';
@@ -91,7 +92,7 @@ export class RawRegion {
 
   deleteRange(range: KeyRange): Promise<void> {
     this.#checkKey(range.start);
-    return this.#region.destroyRange(rawRange(this.#clip(range)));
+    return this.#region.destroyRange(rawRange(clip(range, this.#region.region.range)));
   }
 
   /** Compare-and-swap. Returns the previous value, and writes only if it was the expected one. */
@@ -117,15 +118,16 @@ export class RawRegion {
   }
 
   /** Exclusive or of the checksums of all pairs. */
-  async sum(range: KeyRange): Promise<RawSum> {
+  async sum(ranges: readonly KeyRange[]): Promise<RawSum> {
     let checksum = 0n;
     let keys = 0;
     let bytes = 0;
-    for await (const { key, value } of this.#pairs(range, false)) {
-      checksum ^= crc64(keyToBytes(key), value);
-      keys++;
-      bytes += key.length + value.length;
-    }
+    for (const range of ranges)
+      for await (const { key, value } of this.#pairs(range, false)) {
+        checksum ^= crc64(keyToBytes(key), value);
+        keys++;
+        bytes += key.length + value.length;
+      }
     return { checksum, keys, bytes };
   }
 
@@ -142,7 +144,7 @@ export class RawRegion {
   }
 
   async *#pairs(range: KeyRange, reverse: boolean): AsyncGenerator<KvPair> {
-    let rest: KeyRange = rawRange(this.#clip(range));
+    let rest: KeyRange = rawRange(clip(range, this.#region.region.range));
     const { version } = this.#region.epoch;
     while (rest.end === undefined || rest.start < rest.end) {
       const page = await this.#region.read().scan(rest, PAGE, reverse);
@@ -173,12 +175,6 @@ export class RawRegion {
     } finally {
       this.#options.latches.release(ticket);
     }
-  }
-
-  #clip({ start, end }: KeyRange): KeyRange {
-    const region = this.#region.region.range;
-    const isBeyond = region.end !== undefined && (end === undefined || end > region.end);
-    return { start: start > region.start ? start : region.start, end: isBeyond ? region.end : end };
   }
 
   #checkKey(key: Key): void {

@@ -3,7 +3,7 @@
  * larger response after reading its length. On the BatchCommands stream, that would also end all other calls.
  */
 
-import { reportIfBug, type StoreId } from '../../base/index.ts';
+import { messageOf, reportIfBug, type StoreId } from '../../base/index.ts';
 import { type GrpcChannel, RpcError, type ServiceClient, tikvpb } from '../../base/rpc/index.ts';
 import { ReplyTooLargeError, StoreUnreachableError } from '../txn/kv-service.ts';
 import type { WireRequest, WireResponse } from './convert/calls.ts';
@@ -41,7 +41,7 @@ export class BoundedReads {
         : { $case, value: await service.kvBatchGet(value, { timeoutMs }) };
     } catch (error) {
       const code = error instanceof RpcError ? error.code : undefined;
-      const reason = `store ${this.#storeId}: ${error instanceof Error ? error.message : String(error)}`;
+      const reason = `store ${this.#storeId}: ${messageOf(error)}`;
       if (code === 'resource-exhausted') throw new ReplyTooLargeError(reason);
       const isLate = code === 'deadline-exceeded';
       if (!isLate && connection === this.#connection) this.disconnect();

@@ -14,7 +14,7 @@
  * because a store of an earlier version would answer them itself instead of forwarding them.
  */
 
-import { GcFriendlyMap, type StoreId, type TimerHandle } from '../../base/index.ts';
+import { GcFriendlyMap, messageOf, type StoreId, type TimerHandle } from '../../base/index.ts';
 import { type GrpcChannel, type MessageStream, tikvpb } from '../../base/rpc/index.ts';
 import { StoreUnreachableError } from '../txn/kv-service.ts';
 import type { WireRequest, WireResponse } from './convert/calls.ts';
@@ -197,7 +197,7 @@ export class CallLink {
       this.#open(channel, address);
     } catch (error) {
       channel?.close();
-      if (!this.#isClosed()) this.#broke(undefined, error instanceof Error ? error.message : String(error));
+      if (!this.#isClosed()) this.#broke(undefined, messageOf(error));
     }
   }
 

@@ -1,6 +1,6 @@
 /** Helpers that the command handlers of the tikvpb.Tikv service share. */
 
-import { type Key, type KeyRange, keyToBytes, type Logger, type RegionId } from '../../base/index.ts';
+import { type Key, type KeyRange, keyToBytes, type Logger, messageOf, type RegionId } from '../../base/index.ts';
 import type { errorpb, kvrpcpb } from '../../base/rpc/index.ts';
 import type { LockInfo } from '../mvcc/lock.ts';
 import { RegionError, type RegionKv } from '../raftstore/region-kv.ts';
@@ -30,7 +30,7 @@ export function answerer(logger: Logger | undefined): CommandWrapper {
       } catch (error) {
         if (error instanceof RegionError) return create.call(type, { regionError: regionErrorToProto(error) });
         logger?.error({ err: error }, 'a KV command failed unexpectedly; the client will retry');
-        return create.call(type, { regionError: { message: error instanceof Error ? error.message : String(error) } });
+        return create.call(type, { regionError: { message: messageOf(error) } });
       }
     };
   };

@@ -1,7 +1,8 @@
 /** Detects the data directory of another database, so that a wrong path does not damage it. */
 
-import { type Disk, DiskError } from '../../base/index.ts';
+import type { Disk } from '../../base/index.ts';
 import { StoreError } from '../raftstore/store-error.ts';
+import { namesIn } from './replacement.ts';
 
 /** A file that each of them has. */
 const MARKS: ReadonlyMap<string, string> = new Map([
@@ -12,13 +13,7 @@ const MARKS: ReadonlyMap<string, string> = new Map([
 
 /** Rejects with StoreError 'mismatch' before anything is written there. */
 export async function refuseForeignDirectory(disk: Disk, directory: string): Promise<void> {
-  let names: readonly string[];
-  try {
-    names = await disk.list(directory);
-  } catch (error) {
-    if (error instanceof DiskError && error.code === 'ENOENT') return;
-    throw error;
-  }
+  const names = await namesIn(disk, directory);
   if (names.includes('STORE')) return;
   const owner = names.map((name) => MARKS.get(name)).find((name) => name !== undefined);
   if (owner === undefined) return;

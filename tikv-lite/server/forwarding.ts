@@ -5,8 +5,8 @@
  * The target must be a store of the cluster, so that a client cannot make a store connect to any other address.
  */
 
-import type { Clock, Timers } from '../../base/index.ts';
-import { type GrpcChannel, type MessageStream, RpcError, type RpcSecurity, tikvpb } from '../../base/rpc/index.ts';
+import { messageOf } from '../../base/index.ts';
+import { type GrpcChannel, type MessageStream, type RpcContext, RpcError, tikvpb } from '../../base/rpc/index.ts';
 import type { PdClient, StoreDescriptor } from '../../pd/index.ts';
 import { CONNECT_TIMEOUT_MS, MAX_FORWARDED_STREAMS } from './limits.ts';
 import { channelToStore } from './store-addresses.ts';
@@ -16,11 +16,8 @@ export const FORWARDED_HOST_HEADER = 'tikv-forwarded-host';
 
 type ClientStream = MessageStream<tikvpb.BatchCommandsRequest, tikvpb.BatchCommandsResponse>;
 
-export interface ForwarderOptions {
+export interface ForwarderOptions extends RpcContext {
   readonly pd: Pick<PdClient, 'clusterId' | 'getAllStores'>;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly security?: RpcSecurity | undefined;
 }
 
 export class Forwarder {
@@ -40,7 +37,7 @@ export class Forwarder {
     this.#streams.add(client);
     client.onClose(() => this.#streams.delete(client));
     this.#connect(client, address).catch((error: unknown) => {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = messageOf(error);
       client.cancel(new RpcError('unavailable', `failed to forward to ${address}: ${reason}`));
     });
   }

@@ -4,11 +4,19 @@
  * no cycle.
  */
 
-import { keyFromBytes, keyToBytes, recoverWith, reportIfBug, type StoreId, type Ts } from '../../base/index.ts';
+import {
+  keyFromBytes,
+  keyToBytes,
+  messageOf,
+  recoverWith,
+  reportIfBug,
+  type StoreId,
+  type Ts,
+} from '../../base/index.ts';
 import { deadlock, type GrpcChannel, type GrpcServer, type MessageStream, RpcError } from '../../base/rpc/index.ts';
 import type { DeadlockClient, DeadlockRequest, WaitForEdge } from '../txn/deadlock-service.ts';
 import type { LockWait } from '../txn/lock-waits.ts';
-import { NO_BYTES } from './convert/basics.ts';
+import { waitChainToProto, waitForEntry } from './convert/key-error.ts';
 import { addressOfStore, channelToStore, type StoreConnections } from './store-addresses.ts';
 
 interface Question {
@@ -89,10 +97,6 @@ function edgeToProto({ waiter, holder, key }: WaitForEdge): deadlock.WaitForEntr
   return { ...waitForEntry(waiter, holder), key: keyToBytes(key) };
 }
 
-function waitForEntry(txn: bigint, waitForTxn: bigint): deadlock.WaitForEntry {
-  return { txn, waitForTxn, keyHash: 0n, key: NO_BYTES, resourceGroupTag: NO_BYTES, waitTime: 0n };
-}
-
 /** The detector's side. Throws when it is not the detector. */
 export type DeadlockHandler = (request: DeadlockRequest) => readonly Ts[] | undefined;
 
@@ -109,7 +113,7 @@ export function addDeadlockService(server: GrpcServer, handle: DeadlockHandler):
           const chain = handle({ kind, edge });
           if (kind === 'detect') stream.send(responseToProto(entry, chain ?? []));
         } catch (error) {
-          const message = error instanceof Error ? error.message : String(error);
+          const message = messageOf(error);
           stream.cancel(new RpcError('failed-precondition', message));
         }
       });
@@ -119,6 +123,5 @@ export function addDeadlockService(server: GrpcServer, handle: DeadlockHandler):
 }
 
 function responseToProto(entry: deadlock.WaitForEntry, chain: readonly Ts[]): deadlock.DeadlockResponse {
-  const waitChain = chain.map((txn, at) => waitForEntry(txn, chain[(at + 1) % chain.length]!));
-  return { entry, deadlockKeyHash: 0n, waitChain, deadlockKey: entry.key };
+  return { entry, deadlockKeyHash: 0n, waitChain: waitChainToProto(chain), deadlockKey: entry.key };
 }

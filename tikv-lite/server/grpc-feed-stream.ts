@@ -5,7 +5,7 @@
  * request id, and would be ambiguous while two parts of one region are registered.
  */
 
-import { keyToBytes, NO_TS, PeriodicTask, type RegionId, type StoreId, type Ts } from '../../base/index.ts';
+import { NO_TS, PeriodicTask, type RegionId, type StoreId, type Ts } from '../../base/index.ts';
 import { cdcpb, type GrpcChannel, kvrpcpb, type MessageStream, RpcError } from '../../base/rpc/index.ts';
 import type { PdClient } from '../../pd/index.ts';
 import type { ClusterStorage } from '../client/cluster-storage.ts';
@@ -21,7 +21,7 @@ import type {
 } from '../feed/region-feed.ts';
 import { regionRangeOf } from '../raftstore/region-keys.ts';
 import type { PushedTransaction } from '../txn/pushed-transactions.ts';
-import { NO_BYTES } from './convert/basics.ts';
+import { rangeToProto } from './convert/basics.ts';
 import { changeFromProto, errorFromProto, eventsFromEntries, transactionFromProto } from './convert/feed-events.ts';
 import { addressOfStore, channelToStore, type StoreConnections } from './store-addresses.ts';
 import type { StoreNode } from './store-node.ts';
@@ -37,8 +37,10 @@ export interface GrpcFeedOptions extends StoreConnections {
 /** The change feed of a cluster, with a connection to each store for each subscription. */
 export function openGrpcFeed(options: GrpcFeedOptions): ChangeFeed {
   const { pd, timers, storage, logger, ownStore } = options;
-  const connect = (storeId: StoreId, follower: FeedSubscriber): FeedStream =>
-    storeId === ownStore?.storeId ? ownStore.feeds.connect(follower) : new GrpcFeedStream(options, storeId, follower);
+  const connect = (storeId: StoreId, subscriber: FeedSubscriber): FeedStream =>
+    storeId === ownStore?.storeId
+      ? ownStore.feeds.connect(subscriber)
+      : new GrpcFeedStream(options, storeId, subscriber);
   return feedOfCluster({
     pd,
     timers,
@@ -58,23 +60,12 @@ interface Asked {
 
 const PING_MS = 1000;
 
-const NO_REQUEST: Omit<cdcpb.ChangeDataRequest, 'header'> = {
-  regionId: 0n,
-  checkpointTs: 0n,
-  startKey: NO_BYTES,
-  endKey: NO_BYTES,
-  requestId: 0n,
-  extraOp: kvrpcpb.ExtraOp.ReadOldValue,
-  kvApi: cdcpb.ChangeDataRequest_KvAPI.TiDB,
-  filterLoop: false,
-  scanPriority: 0,
-  withoutIndexes: false,
-  aheadOfCommit: false,
-};
+const DEFAULTS = { extraOp: kvrpcpb.ExtraOp.ReadOldValue, kvApi: cdcpb.ChangeDataRequest_KvAPI.TiDB };
+const NO_REQUEST = cdcpb.ChangeDataRequest.create(DEFAULTS);
 
 class GrpcFeedStream implements FeedStream {
   readonly #header: cdcpb.Header;
-  readonly #follower: FeedSubscriber;
+  readonly #subscriber: FeedSubscriber;
   /** By request id and region on the wire. */
   readonly #asked = new Map<string, Asked>();
   /** On TiKV, the last request id of each region. Rows of a scan may follow its error, so an id is not used again. */
@@ -89,12 +80,12 @@ class GrpcFeedStream implements FeedStream {
   readonly #pings: PeriodicTask;
   #isClosed = false;
 
-  constructor(options: GrpcFeedOptions, storeId: StoreId, follower: FeedSubscriber) {
+  constructor(options: GrpcFeedOptions, storeId: StoreId, subscriber: FeedSubscriber) {
     // TiKV enables batched resolved timestamps and the check of the cluster id by this version.
     this.#header = { clusterId: options.pd.clusterId, ticdcVersion: '8.5.0' };
     this.#options = options;
     this.#storeId = storeId;
-    this.#follower = follower;
+    this.#subscriber = subscriber;
     const round = (): void => this.#notify([], { hurry: false });
     this.#pings = new PeriodicTask({ timers: options.timers, intervalMs: PING_MS, round });
     this.#open(options, storeId).catch((error: unknown) => this.#lose(error));
@@ -106,15 +97,11 @@ class GrpcFeedStream implements FeedStream {
     while (this.#asked.has(nameOf(wireId, regionId))) wireId++;
     this.#asked.set(nameOf(wireId, regionId), { request, wireId });
     if (this.#options.storage.isTikv) this.#lastWireIds.set(regionId, wireId);
-    const { start, end } = regionRangeOf(range);
     this.#send({
-      ...NO_REQUEST,
-      header: this.#header,
       regionId: BigInt(regionId),
       regionEpoch: { confVer: 0n, version: BigInt(epochVersion) },
       checkpointTs: after,
-      startKey: keyToBytes(start),
-      endKey: end === undefined ? NO_BYTES : keyToBytes(end),
+      ...rangeToProto(regionRangeOf(range)),
       requestId: wireId,
       request: { $case: 'register', value: {} },
       withoutIndexes,
@@ -128,7 +115,7 @@ class GrpcFeedStream implements FeedStream {
       this.#asked.delete(name);
       const regionId = BigInt(request.regionId);
       const deregister = { $case: 'deregister', value: {} } as const;
-      this.#send({ ...NO_REQUEST, header: this.#header, regionId, requestId: wireId, request: deregister });
+      this.#send({ regionId, requestId: wireId, request: deregister });
     }
   }
 
@@ -147,11 +134,7 @@ class GrpcFeedStream implements FeedStream {
   #notify(txnStatus: cdcpb.TxnStatus[], { hurry = true } = {}): void {
     // TiKV panics when it receives this request.
     if (this.#stream === undefined || this.#options.storage.isTikv) return;
-    const request: cdcpb.ChangeDataRequest['request'] = {
-      $case: 'notifyTxnStatus',
-      value: { txnStatus, hurry },
-    };
-    this.#send({ ...NO_REQUEST, header: this.#header, request });
+    this.#send({ request: { $case: 'notifyTxnStatus', value: { txnStatus, hurry } } });
   }
 
   close(): void {
@@ -161,7 +144,8 @@ class GrpcFeedStream implements FeedStream {
     this.#channel?.close();
   }
 
-  #send(request: cdcpb.ChangeDataRequest): void {
+  #send(fields: Partial<cdcpb.ChangeDataRequest>): void {
+    const request = { ...NO_REQUEST, header: this.#header, ...fields };
     if (this.#stream === undefined) this.#unsent.push(request);
     else this.#stream.send(request);
   }
@@ -189,13 +173,13 @@ class GrpcFeedStream implements FeedStream {
         { storeId: this.#storeId },
         'the store does not serve the change feed, which requires TiKV 7.5 or later; will retry',
       );
-    this.#follower.lost(error);
+    this.#subscriber.lost(error);
   }
 
   #receive(stream: Stream, message: cdcpb.ChangeDataEvent): void {
     if (this.#isClosed) return;
     try {
-      const taken = this.#follower.take(this.#eventsOf(message));
+      const taken = this.#subscriber.take(this.#eventsOf(message));
       if (taken === undefined) return;
       stream.pause();
       taken.then(
@@ -208,7 +192,7 @@ class GrpcFeedStream implements FeedStream {
   }
 
   #eventsOf({ events, resolvedTs }: cdcpb.ChangeDataEvent): readonly FeedEvent[] {
-    const told: FeedEvent[] = [];
+    const converted: FeedEvent[] = [];
     for (const { regionId, requestId, event } of events) {
       const name = nameOf(requestId, regionId);
       const asked = this.#asked.get(name);
@@ -217,21 +201,21 @@ class GrpcFeedStream implements FeedStream {
       const own = { requestId: request.requestId };
       if (event.$case === 'error') {
         this.#asked.delete(name);
-        told.push({ kind: 'failed', ...own, error: errorFromProto(event.value, request.regionId) });
+        converted.push({ kind: 'failed', ...own, error: errorFromProto(event.value, request.regionId) });
       } else if (event.$case === 'longTxn') {
-        told.push({ kind: 'held-up', ...own, transaction: transactionFromProto(event.value) });
+        converted.push({ kind: 'held-up', ...own, transaction: transactionFromProto(event.value) });
       } else if (event.$case === 'prewritten') {
-        told.push({ kind: 'prewritten', ...own, changes: event.value.entries.map(changeFromProto) });
+        converted.push({ kind: 'prewritten', ...own, changes: event.value.entries.map(changeFromProto) });
       } else if (event.$case === 'txnStatus') {
         const [startTs, commitTs] = [event.value.startTs as Ts, event.value.commitTs as Ts];
-        if (commitTs === NO_TS) told.push({ kind: 'unlocked', ...own, startTs });
-        else told.push({ kind: 'decided', ...own, transaction: { startTs, commitTs } });
+        if (commitTs === NO_TS) converted.push({ kind: 'unlocked', ...own, startTs });
+        else converted.push({ kind: 'decided', ...own, transaction: { startTs, commitTs } });
       } else if (event.$case === 'resolvedTs') {
-        told.push({ kind: 'resolved', requestIds: [request.requestId], ts: event.value as Ts });
-      } else told.push(...eventsFromEntries(request.requestId, event.value.entries, this.#options.storage.isTikv));
+        converted.push({ kind: 'resolved', requestIds: [request.requestId], ts: event.value as Ts });
+      } else converted.push(...eventsFromEntries(request.requestId, event.value.entries, this.#options.storage.isTikv));
     }
-    if (resolvedTs !== undefined) told.push(this.#resolved(resolvedTs));
-    return told;
+    if (resolvedTs !== undefined) converted.push(this.#resolved(resolvedTs));
+    return converted;
   }
 
   #resolved({ regions, ts, requestId }: cdcpb.ResolvedTs): FeedEvent {

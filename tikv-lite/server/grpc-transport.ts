@@ -3,16 +3,14 @@
  * store, opened on first use.
  */
 
-import type { StoreId } from '../../base/index.ts';
+import { appendTo, type StoreId } from '../../base/index.ts';
 import type { OutgoingSnapshot, RegionMessage, StoreTransport } from '../raftstore/transport.ts';
-import { LargeAppends } from './large-appends.ts';
 import type { StoreConnections } from './store-addresses.ts';
 import { StoreLink } from './store-link.ts';
 
 export class GrpcStoreTransport implements StoreTransport {
   readonly #options: StoreConnections;
   readonly #links = new Map<StoreId, StoreLink>();
-  readonly #largeAppends = new Map<StoreId, LargeAppends>();
   #isClosed = false;
 
   constructor(options: StoreConnections) {
@@ -24,10 +22,7 @@ export class GrpcStoreTransport implements StoreTransport {
     const byStore = new Map<StoreId, RegionMessage[]>();
     for (const message of messages) {
       const { storeId } = message.to;
-      if (this.#largeAppendsTo(storeId).take(message)) continue;
-      const batch = byStore.get(storeId);
-      if (batch === undefined) byStore.set(storeId, [message]);
-      else batch.push(message);
+      if (!this.#link(storeId).largeAppends.take(message)) appendTo(byStore, storeId, message);
     }
     for (const [storeId, batch] of byStore) this.#link(storeId).send(batch);
   }
@@ -46,16 +41,6 @@ export class GrpcStoreTransport implements StoreTransport {
     this.#isClosed = true;
     for (const link of this.#links.values()) link.close();
     this.#links.clear();
-    for (const appends of this.#largeAppends.values()) appends.close();
-  }
-
-  #largeAppendsTo(storeId: StoreId): LargeAppends {
-    let appends = this.#largeAppends.get(storeId);
-    if (appends === undefined) {
-      appends = new LargeAppends(storeId, this.#options, (message) => this.#link(storeId).send([message]));
-      this.#largeAppends.set(storeId, appends);
-    }
-    return appends;
   }
 
   #link(storeId: StoreId): StoreLink {

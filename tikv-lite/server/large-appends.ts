@@ -6,7 +6,7 @@
  * reject them, and Raft would send the large entry again.
  */
 
-import type { RegionId, StoreId } from '../../base/index.ts';
+import { messageOf, type RegionId, type StoreId } from '../../base/index.ts';
 import { type GrpcChannel, type RpcError, tikvpb } from '../../base/rpc/index.ts';
 import { entriesSize } from '../../raft/index.ts';
 import { hasLargeEntry } from '../raftstore/large-entries.ts';
@@ -95,7 +95,7 @@ export class LargeAppends {
       timeout.cancel();
       if (failure !== undefined) throw failure;
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = messageOf(error);
       const about = { store: this.#storeId, region: outgoing.regionId, reason };
       logger?.debug(about, 'failed to send a large raft entry; the leader will retry');
     } finally {

@@ -114,7 +114,7 @@ export class MemoryStore {
     this.feed = feedOfLoneStore({
       store: { storeId: STORE, regions: [this.#region] },
       host: this.host,
-      feeds: { connect: (follower) => this.#feeds().connect(follower) },
+      feeds: { connect: (subscriber) => this.#feeds().connect(subscriber) },
       pd: { getTs, getGcState: async () => ({ gcSafePoint: NO_TS, txnSafePoint: NO_TS }) },
       timers,
     });

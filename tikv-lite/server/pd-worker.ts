@@ -96,14 +96,14 @@ export class PdWorker implements RegionObserver {
     this.#rounds = new PeriodicTask({ timers: options.timers, intervalMs: TICK_MS, round: () => this.#tick() });
     this.#recovery = new RecoveryWorker({
       carryOut: (orders) => defined(this.#store, 'only a store that registered gets orders').recovery.carryOut(orders),
-      done: () => void this.#tellOfStore(),
+      done: () => void this.#reportStore(),
     });
     this.#pd.onInstruction((instruction) => {
-      void this.#obey(instruction);
+      void this.#handleInstruction(instruction);
     });
     this.#pd.onReconnect(() => {
       this.#reportedTroubles = '';
-      this.#tellAll();
+      this.#reportAllRegions();
     });
   }
 
@@ -115,8 +115,8 @@ export class PdWorker implements RegionObserver {
     });
     if (this.#rounds.isClosed) return;
     this.#store = store;
-    await this.#tellOfStore();
-    this.#tellAll();
+    await this.#reportStore();
+    this.#reportAllRegions();
     this.#rounds.start();
   }
 
@@ -125,27 +125,27 @@ export class PdWorker implements RegionObserver {
   }
 
   becameLeader(region: RegionKv): void {
-    this.#tellSoon(region.regionId);
+    this.#reportSoon(region.regionId);
   }
 
   changed(region: RegionKv): void {
-    this.#tellSoon(region.regionId);
+    this.#reportSoon(region.regionId);
   }
 
   measured(regionId: RegionId): void {
-    this.#tellSoon(regionId);
+    this.#reportSoon(regionId);
   }
 
   recovered(region: RegionKv): void {
-    this.#tellSoon(region.regionId);
+    this.#reportSoon(region.regionId);
   }
 
   split(_parent: RegionKv, parts: readonly RegionKv[]): void {
-    for (const { regionId } of parts) this.#tellSoon(regionId);
+    for (const { regionId } of parts) this.#reportSoon(regionId);
   }
 
   merged(_source: RegionId, target: RegionKv): void {
-    this.#tellSoon(target.regionId);
+    this.#reportSoon(target.regionId);
   }
 
   /**
@@ -183,9 +183,9 @@ export class PdWorker implements RegionObserver {
     this.#ticks++;
     this.#options.activity?.tick();
     const isAlert = this.#recovery.tick();
-    const hasNews = this.#troubleSummary() !== this.#reportedTroubles;
-    if (isAlert || hasNews || this.#ticks % TICKS_PER_STORE_HEARTBEAT === 0) void this.#tellOfStore();
-    this.#tellOfShare();
+    const hasChanged = this.#troubleSummary() !== this.#reportedTroubles;
+    if (isAlert || hasChanged || this.#ticks % TICKS_PER_STORE_HEARTBEAT === 0) void this.#reportStore();
+    this.#reportDueRegions();
   }
 
   /** Returns a string that changes whenever PD must be informed at once. It is empty if there is no trouble. */
@@ -196,32 +196,32 @@ export class PdWorker implements RegionObserver {
   }
 
   /** Reports a share of the regions at each tick, which spreads the heartbeats over the interval. */
-  #tellOfShare(): void {
+  #reportDueRegions(): void {
     const regions = this.#store?.regions ?? [];
     const { regionHeartbeatSeconds: ticks = REGION_HEARTBEAT_SECONDS } = this.#options;
     for (let at = this.#ticks % ticks; at < regions.length; at += ticks) {
       const region = regions[at];
-      if (region !== undefined) this.#tell(region.regionId);
+      if (region !== undefined) this.#reportRegion(region.regionId);
     }
   }
 
-  #tellAll(): void {
-    for (const { regionId } of this.#store?.regions ?? []) this.#tellSoon(regionId);
+  #reportAllRegions(): void {
+    for (const { regionId } of this.#store?.regions ?? []) this.#reportSoon(regionId);
   }
 
-  #tellSoon(regionId: RegionId): void {
+  #reportSoon(regionId: RegionId): void {
     if (this.#rounds.isClosed) return;
     this.#changed.add(regionId);
     if (this.#isFlushing) return;
     this.#isFlushing = true;
     this.#options.timers.nextTurn(() => {
       this.#isFlushing = false;
-      for (const changed of this.#changed) this.#tell(changed);
+      for (const changed of this.#changed) this.#reportRegion(changed);
       this.#changed.clear();
     });
   }
 
-  #tell(regionId: RegionId): void {
+  #reportRegion(regionId: RegionId): void {
     const replica = this.#store?.region(regionId);
     if (this.#rounds.isClosed || replica === undefined || !replica.isLeader) return;
     this.#pd.regionHeartbeat({
@@ -232,7 +232,7 @@ export class PdWorker implements RegionObserver {
     });
   }
 
-  async #tellOfStore(): Promise<void> {
+  async #reportStore(): Promise<void> {
     const store = this.#store;
     if (store === undefined || this.#isReporting || this.#rounds.isClosed) return;
     this.#isReporting = true;
@@ -266,23 +266,23 @@ export class PdWorker implements RegionObserver {
   }
 
   /** Registers the store again if a rebuilt or restored PD does not know it. */
-  async #registered(tell: () => Promise<void>): Promise<void> {
+  async #registered(report: () => Promise<void>): Promise<void> {
     try {
-      await tell();
+      await report();
     } catch (error) {
       if (!(error instanceof PdError) || error.kind !== 'store-not-found') throw error;
       await this.#pd.putStore(this.#options.descriptor);
-      await tell();
+      await report();
     }
   }
 
-  async #obey(instruction: RegionInstruction): Promise<void> {
+  async #handleInstruction(instruction: RegionInstruction): Promise<void> {
     const { regionId, epoch, target } = instruction;
     const replica = this.#store?.region(regionId);
     if (this.#rounds.isClosed || replica === undefined || !replica.isLeader || replica.peer.peerId !== target.peerId)
       return;
     if (compareEpochs(replica.epoch, epoch) !== 0) {
-      this.#tellSoon(regionId);
+      this.#reportSoon(regionId);
       return;
     }
     if (this.#busy.has(regionId)) return;
@@ -297,7 +297,7 @@ export class PdWorker implements RegionObserver {
       );
     } finally {
       this.#busy.delete(regionId);
-      this.#tellSoon(regionId);
+      this.#reportSoon(regionId);
     }
   }
 

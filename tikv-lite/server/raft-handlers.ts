@@ -1,6 +1,6 @@
 /** The gRPC handlers for Raft messages, single or batched, and for snapshots from other stores. */
 
-import type { Logger, StoreId } from '../../base/index.ts';
+import { type Logger, messageOf, type StoreId } from '../../base/index.ts';
 import { type Handlers, messagesOf, RpcError, type raft_serverpb, type tikvpb } from '../../base/rpc/index.ts';
 import type { RegionMessage } from '../raftstore/transport.ts';
 import { regionMessageFromProto } from './convert/raft-message.ts';
@@ -38,7 +38,7 @@ export function raftHandlers(store: RaftReceiver, logger?: Logger): RaftHandlers
       takeSnapshot(store, arriving).then(
         () => reply({}),
         (error: unknown) => {
-          const message = error instanceof Error ? error.message : String(error);
+          const message = messageOf(error);
           logger?.warn({ from: stream.peer, reason: message }, 'failed to receive a snapshot; the sender will retry');
           stream.cancel(error instanceof RpcError ? error : new RpcError('aborted', message));
         },

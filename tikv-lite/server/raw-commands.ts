@@ -18,7 +18,7 @@ import { RawRegion } from '../raw/raw-region.ts';
 import type { RawApiVersion } from '../raw/raw-value.ts';
 import type { KvService } from '../txn/kv-service.ts';
 import { Latches } from '../txn/latches.ts';
-import { answerer, pairToProto } from './command-support.ts';
+import { answerer, type CommandWrapper, pairToProto } from './command-support.ts';
 import { contextFromProto, keysFromBytes, NO_BYTES } from './convert/basics.ts';
 
 export interface RawCommandOptions {
@@ -53,26 +53,21 @@ export function rawCommands({ kv, clock, api, logger }: RawCommandOptions) {
     if (ttl !== 0n && api === 'v1') throw new RefusedRequest('TTL is not enabled on this store');
     return Number(ttl);
   };
-  const refusable = async <Response>(run: () => Promise<Response>, refused: (error: string) => Response) => {
-    try {
-      return await run();
-    } catch (error) {
-      if (error instanceof RefusedRequest) return refused(error.message);
-      throw error;
-    }
-  };
+  /** Like `answering`, for the commands whose response has an `error` field. */
+  const refusable: CommandWrapper = (type, run) =>
+    answering(type, (request) =>
+      run(request).catch((error: unknown) => {
+        if (!(error instanceof RefusedRequest)) throw error;
+        return { ...type.decode(NO_BYTES), error: error.message };
+      }),
+    );
 
   return {
-    rawGet: answering(kvrpcpb.RawGetResponse, (request: kvrpcpb.RawGetRequest) =>
-      refusable(
-        async () => {
-          const region = await regionOf(request);
-          const found = region.get(keyFromBytes(request.key));
-          return { error: '', value: found?.value ?? NO_BYTES, notFound: found === undefined };
-        },
-        (error) => ({ error, value: NO_BYTES, notFound: false }),
-      ),
-    ),
+    rawGet: refusable(kvrpcpb.RawGetResponse, async (request: kvrpcpb.RawGetRequest) => {
+      const region = await regionOf(request);
+      const found = region.get(keyFromBytes(request.key));
+      return { error: '', value: found?.value ?? NO_BYTES, notFound: found === undefined };
+    }),
 
     rawBatchGet: answering(kvrpcpb.RawBatchGetResponse, async (request: kvrpcpb.RawBatchGetRequest) => {
       const region = await regionOf(request);
@@ -84,40 +79,32 @@ export function rawCommands({ kv, clock, api, logger }: RawCommandOptions) {
       return { pairs };
     }),
 
-    rawPut: answering(kvrpcpb.RawPutResponse, (request: kvrpcpb.RawPutRequest) =>
-      refusable(async () => {
-        const write = { key: keyFromBytes(request.key), value: request.value, ttlS: ttlOf(request.ttl) };
-        await (await regionOf(request)).put([write], { forCas: request.forCas });
-        return { error: '' };
-      }, withError),
-    ),
+    rawPut: refusable(kvrpcpb.RawPutResponse, async (request: kvrpcpb.RawPutRequest) => {
+      const write = { key: keyFromBytes(request.key), value: request.value, ttlS: ttlOf(request.ttl) };
+      await (await regionOf(request)).put([write], { forCas: request.forCas });
+      return { error: '' };
+    }),
 
-    rawBatchPut: answering(kvrpcpb.RawBatchPutResponse, (request: kvrpcpb.RawBatchPutRequest) =>
-      refusable(async () => {
-        const { pairs, ttl, ttls, forCas } = request;
-        const writes = pairs.map(({ key, value }, at) => ({
-          key: keyFromBytes(key),
-          value,
-          ttlS: ttlOf(ttls[ttls.length === 1 ? 0 : at] ?? ttl),
-        }));
-        await (await regionOf(request)).put(writes, { forCas });
-        return { error: '' };
-      }, withError),
-    ),
+    rawBatchPut: refusable(kvrpcpb.RawBatchPutResponse, async (request: kvrpcpb.RawBatchPutRequest) => {
+      const { pairs, ttl, ttls, forCas } = request;
+      const writes = pairs.map(({ key, value }, at) => ({
+        key: keyFromBytes(key),
+        value,
+        ttlS: ttlOf(ttls[ttls.length === 1 ? 0 : at] ?? ttl),
+      }));
+      await (await regionOf(request)).put(writes, { forCas });
+      return { error: '' };
+    }),
 
-    rawDelete: answering(kvrpcpb.RawDeleteResponse, (request: kvrpcpb.RawDeleteRequest) =>
-      refusable(async () => {
-        await (await regionOf(request)).delete([keyFromBytes(request.key)], { forCas: request.forCas });
-        return { error: '' };
-      }, withError),
-    ),
+    rawDelete: refusable(kvrpcpb.RawDeleteResponse, async (request: kvrpcpb.RawDeleteRequest) => {
+      await (await regionOf(request)).delete([keyFromBytes(request.key)], { forCas: request.forCas });
+      return { error: '' };
+    }),
 
-    rawBatchDelete: answering(kvrpcpb.RawBatchDeleteResponse, (request: kvrpcpb.RawBatchDeleteRequest) =>
-      refusable(async () => {
-        await (await regionOf(request)).delete(keysFromBytes(request.keys), { forCas: request.forCas });
-        return { error: '' };
-      }, withError),
-    ),
+    rawBatchDelete: refusable(kvrpcpb.RawBatchDeleteResponse, async (request: kvrpcpb.RawBatchDeleteRequest) => {
+      await (await regionOf(request)).delete(keysFromBytes(request.keys), { forCas: request.forCas });
+      return { error: '' };
+    }),
 
     rawScan: answering(kvrpcpb.RawScanResponse, async (request: kvrpcpb.RawScanRequest) => {
       const range = scanned(request.startKey, request.endKey, request.reverse);
@@ -136,68 +123,42 @@ export function rawCommands({ kv, clock, api, logger }: RawCommandOptions) {
       return { kvs };
     }),
 
-    rawDeleteRange: answering(kvrpcpb.RawDeleteRangeResponse, (request: kvrpcpb.RawDeleteRangeRequest) =>
-      refusable(async () => {
-        await (await regionOf(request)).deleteRange(rangeFromProto(request.startKey, request.endKey));
-        return { error: '' };
-      }, withError),
-    ),
+    rawDeleteRange: refusable(kvrpcpb.RawDeleteRangeResponse, async (request: kvrpcpb.RawDeleteRangeRequest) => {
+      await (await regionOf(request)).deleteRange(rangeFromProto(request.startKey, request.endKey));
+      return { error: '' };
+    }),
 
-    rawGetKeyTTL: answering(kvrpcpb.RawGetKeyTTLResponse, (request: kvrpcpb.RawGetKeyTTLRequest) =>
-      refusable(
-        async () => {
-          const region = await regionOf(request);
-          const found = region.get(keyFromBytes(request.key));
-          if (api === 'v1') throw new RefusedRequest('TTL is not enabled on this store');
-          const leftS = found === undefined || found.expiresAtS === 0 ? 0 : found.expiresAtS - clock.nowMs() / 1000;
-          return { error: '', ttl: BigInt(Math.ceil(leftS)), notFound: found === undefined };
-        },
-        (error) => ({ error, ttl: 0n, notFound: false }),
-      ),
-    ),
+    rawGetKeyTTL: refusable(kvrpcpb.RawGetKeyTTLResponse, async (request: kvrpcpb.RawGetKeyTTLRequest) => {
+      const region = await regionOf(request);
+      const found = region.get(keyFromBytes(request.key));
+      if (api === 'v1') throw new RefusedRequest('TTL is not enabled on this store');
+      const leftS = found === undefined || found.expiresAtS === 0 ? 0 : found.expiresAtS - clock.nowMs() / 1000;
+      return { error: '', ttl: BigInt(Math.ceil(leftS)), notFound: found === undefined };
+    }),
 
-    rawCompareAndSwap: answering(kvrpcpb.RawCASResponse, (request: kvrpcpb.RawCASRequest) =>
-      refusable(
-        async () => {
-          const { succeeded, previous } = await (await regionOf(request)).swap({
-            key: keyFromBytes(request.key),
-            expected: request.previousNotExist ? undefined : request.previousValue,
-            value: request.delete ? undefined : request.value,
-            ttlS: ttlOf(request.ttl),
-          });
-          return {
-            error: '',
-            succeed: succeeded,
-            previousNotExist: previous === undefined,
-            previousValue: previous ?? NO_BYTES,
-          };
-        },
-        (error) => ({ error, succeed: false, previousNotExist: false, previousValue: NO_BYTES }),
-      ),
-    ),
+    rawCompareAndSwap: refusable(kvrpcpb.RawCASResponse, async (request: kvrpcpb.RawCASRequest) => {
+      const { succeeded, previous } = await (await regionOf(request)).swap({
+        key: keyFromBytes(request.key),
+        expected: request.previousNotExist ? undefined : request.previousValue,
+        value: request.delete ? undefined : request.value,
+        ttlS: ttlOf(request.ttl),
+      });
+      return {
+        error: '',
+        succeed: succeeded,
+        previousNotExist: previous === undefined,
+        previousValue: previous ?? NO_BYTES,
+      };
+    }),
 
-    rawChecksum: answering(kvrpcpb.RawChecksumResponse, (request: kvrpcpb.RawChecksumRequest) =>
-      refusable(
-        async () => {
-          const region = await regionOf(request);
-          let checksum = 0n;
-          let totalKvs = 0;
-          let totalBytes = 0;
-          for (const { startKey, endKey } of request.ranges) {
-            const sum = await region.sum(rangeFromProto(startKey, endKey));
-            checksum ^= sum.checksum;
-            totalKvs += sum.keys;
-            totalBytes += sum.bytes;
-          }
-          return { error: '', checksum, totalKvs: BigInt(totalKvs), totalBytes: BigInt(totalBytes) };
-        },
-        (error) => ({ error, checksum: 0n, totalKvs: 0n, totalBytes: 0n }),
-      ),
-    ),
+    rawChecksum: refusable(kvrpcpb.RawChecksumResponse, async (request: kvrpcpb.RawChecksumRequest) => {
+      const region = await regionOf(request);
+      const ranges = request.ranges.map(({ startKey, endKey }) => rangeFromProto(startKey, endKey));
+      const { checksum, keys, bytes } = await region.sum(ranges);
+      return { error: '', checksum, totalKvs: BigInt(keys), totalBytes: BigInt(bytes) };
+    }),
   };
 }
-
-const withError = (error: string): { readonly error: string } => ({ error });
 
 /** A reversed scan begins below its start key and ends with its end key. */
 function scanned(startKey: Uint8Array, endKey: Uint8Array, reverse: boolean): KeyRange {

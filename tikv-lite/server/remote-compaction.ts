@@ -3,10 +3,12 @@
 import { DiskError, type Key, type KeyRange, keyFromBytes, keyToBytes, type StoreId } from '../../base/index.ts';
 import { debugpb, RpcError, rpcErrorOf } from '../../base/rpc/index.ts';
 import type { PdClient } from '../../pd/index.ts';
+import { rangeFromProto } from '../../pd/rpc/index.ts';
 import { type ClusterView, type CompactionFailure, clusterViewOf } from '../client/cluster-view.ts';
 import { compactKeys } from '../raftstore/compact-keys.ts';
 import type { Store } from '../raftstore/store.ts';
 import { runCompaction } from './compaction.ts';
+import { rangeToProto } from './convert/basics.ts';
 import { channelToStore, type StoreConnections } from './store-addresses.ts';
 
 /** A step may have to wait for those of other statements. */
@@ -14,20 +16,12 @@ const STEP_TIMEOUT_MS = 600_000;
 
 type Connections = Pick<StoreConnections, 'clock' | 'security'> & { readonly pd: PdClient };
 
-/** An empty key stands for none. */
-function optionalKey(bytes: Uint8Array): Key | undefined {
-  return bytes.length === 0 ? undefined : keyFromBytes(bytes);
-}
-
 /** Runs one step. Rejects with RpcError. */
 export async function serveCompaction(
   { engine }: Store,
   request: debugpb.CompactKeysRequest,
 ): Promise<debugpb.CompactKeysResponse> {
-  const ranges = request.ranges.map(({ startKey, endKey }) => ({
-    start: keyFromBytes(startKey),
-    end: optionalKey(endKey),
-  }));
+  const ranges = request.ranges.map(({ startKey, endKey }) => rangeFromProto(startKey, endKey));
   try {
     const next = await compactKeys(engine, ranges, keyFromBytes(request.cursor));
     return { cursor: next === undefined ? new Uint8Array() : keyToBytes(next) };
@@ -45,17 +39,14 @@ async function compactOnStore(
 ): Promise<readonly CompactionFailure[]> {
   const store = await connections.pd.getStore(storeId);
   if (store === undefined) return [{ storeId, reason: 'PD does not know the store' }];
-  const sent = ranges.map(({ start, end }) => ({
-    startKey: keyToBytes(start),
-    endKey: keyToBytes(end ?? ('' as Key)),
-  }));
+  const sent = ranges.map(rangeToProto);
   const channel = channelToStore(connections, store);
   const step = async (cursor: Key): Promise<Key | undefined> => {
     const response = await channel
       .client(debugpb.DebugDefinition)
       .compactKeys({ ranges: sent, cursor: keyToBytes(cursor) }, { timeoutMs: STEP_TIMEOUT_MS })
       .catch((error: unknown) => Promise.reject(rpcErrorOf(error)));
-    return optionalKey(response.cursor);
+    return response.cursor.length === 0 ? undefined : keyFromBytes(response.cursor);
   };
   try {
     await runCompaction(step, checkInterrupted);

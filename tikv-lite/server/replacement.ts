@@ -71,7 +71,7 @@ async function move(
 }
 
 /** Returns an empty list if the directory does not exist. */
-async function namesIn(disk: Disk, directory: string): Promise<readonly string[]> {
+export async function namesIn(disk: Disk, directory: string): Promise<readonly string[]> {
   try {
     return await disk.list(directory);
   } catch (error) {

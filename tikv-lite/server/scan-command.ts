@@ -6,11 +6,10 @@
 
 import { type Key, type KeyRange, keyFromBytes, keyToBytes, type Ts } from '../../base/index.ts';
 import type { kvrpcpb } from '../../base/rpc/index.ts';
-import { endToProto } from '../../pd/rpc/index.ts';
 import { LockedRead, readTsOf } from '../mvcc/read.ts';
 import type { KvService } from '../txn/kv-service.ts';
 import { lockedPair, type RegionsOfStore, regionRange } from './command-support.ts';
-import { bypassOf, contextFromProto, NO_BYTES } from './convert/basics.ts';
+import { bypassOf, contextFromProto, NO_BYTES, rangeToProto } from './convert/basics.ts';
 
 /** The number of keys examined in one step, so that a scan over many deleted keys does not block the store. */
 const MAX_PAGE_KEYS = 1024;
@@ -31,14 +30,13 @@ export async function scanForClient(
     const page = await kv.handle(context, 'scan', [range, at, keys, reverse, bypass]);
     if (page instanceof LockedRead) {
       pairs.push(lockedPair(page.lock));
-      range = behind(page.lock.key, range, reverse);
+      range = rangeAfter(page.lock.key, range, reverse);
     } else {
       for (const { key, value } of page.pairs)
         pairs.push({ key: keyToBytes(key), value: request.keyOnly ? NO_BYTES : value, commitTs: 0n });
       range = page.rest;
     }
-    if (singlePage)
-      return { pairs, rest: range && { startKey: keyToBytes(range.start), endKey: endToProto(range.end) } };
+    if (singlePage) return { pairs, rest: range && rangeToProto(range) };
   }
   return { pairs };
 }
@@ -57,7 +55,7 @@ function requestedRange(request: kvrpcpb.ScanRequest, region: KeyRange): KeyRang
 }
 
 /** Returns the part of the range after `key` in scan order, or undefined if it is empty. */
-function behind(key: Key, range: KeyRange, reverse: boolean): KeyRange | undefined {
+function rangeAfter(key: Key, range: KeyRange, reverse: boolean): KeyRange | undefined {
   if (reverse) return key > range.start ? { start: range.start, end: key } : undefined;
   const start = `${key}\0` as Key;
   return range.end === undefined || start < range.end ? { start, end: range.end } : undefined;

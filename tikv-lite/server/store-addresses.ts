@@ -1,25 +1,13 @@
 /** Resolves store ids to network addresses through PD. */
 
-import {
-  type Clock,
-  type Logger,
-  recoverWith,
-  type StoreId,
-  type Timers,
-  type Tracer,
-  within,
-} from '../../base/index.ts';
-import { GrpcChannel, type GrpcChannelOptions, type RpcSecurity } from '../../base/rpc/index.ts';
+import { recoverWith, type StoreId, type Tracer, within } from '../../base/index.ts';
+import { GrpcChannel, type GrpcChannelOptions, type RpcContext } from '../../base/rpc/index.ts';
 import { type PdClient, PdError, type StoreDescriptor } from '../../pd/index.ts';
 import { ADDRESS_LOOKUP_TIMEOUT_MS } from './limits.ts';
 
 /** The dependencies of all code that connects to other stores. */
-export interface StoreConnections {
+export interface StoreConnections extends RpcContext {
   readonly pd: Pick<PdClient, 'getStore'> & Partial<Pick<PdClient, 'clusterId'>>;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly security?: RpcSecurity | undefined;
-  readonly logger?: Logger | undefined;
   /** If set, the current span is propagated to the stores. */
   readonly tracer?: Tracer | undefined;
 }

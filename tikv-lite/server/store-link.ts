@@ -3,11 +3,12 @@
  * connection, so that a slow snapshot never delays a heartbeat. The address is resolved again for each new connection.
  */
 
-import { reportIfBug, type StoreId } from '../../base/index.ts';
+import { messageOf, reportIfBug, type StoreId } from '../../base/index.ts';
 import { type GrpcChannel, type MessageStream, type raft_serverpb, tikvpb } from '../../base/rpc/index.ts';
 import { entriesSize } from '../../raft/index.ts';
 import type { OutgoingSnapshot, RegionMessage } from '../raftstore/transport.ts';
 import { regionMessageToProto } from './convert/raft-message.ts';
+import { LargeAppends } from './large-appends.ts';
 import {
   CONNECT_TIMEOUT_MS,
   MAX_QUEUED_RAFT_BYTES,
@@ -25,6 +26,7 @@ type RaftStream = MessageStream<raft_serverpb.Done, tikvpb.BatchRaftMessage>;
 const NO_BYTES = new Uint8Array(0);
 
 export class StoreLink {
+  readonly largeAppends: LargeAppends;
   readonly #storeId: StoreId;
   readonly #options: StoreConnections;
   readonly #address: StoreAddress;
@@ -43,6 +45,7 @@ export class StoreLink {
   constructor(storeId: StoreId, options: StoreConnections) {
     this.#storeId = storeId;
     this.#options = options;
+    this.largeAppends = new LargeAppends(storeId, options, (message) => this.send([message]));
     this.#address = new StoreAddress(options, storeId, () => this.#broke(this.#stream, 'the store has moved'));
   }
 
@@ -91,6 +94,7 @@ export class StoreLink {
   close(): void {
     this.#state = 'closed';
     this.#disconnect();
+    this.largeAppends.close();
   }
 
   async #openChannel(): Promise<GrpcChannel> {
@@ -123,7 +127,7 @@ export class StoreLink {
       this.#flush();
     } catch (error) {
       this.#failures++;
-      this.#broke(undefined, error instanceof Error ? error.message : String(error));
+      this.#broke(undefined, messageOf(error));
     }
   }
 

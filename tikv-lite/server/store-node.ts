@@ -8,10 +8,8 @@
  */
 
 import {
-  type Disk,
   defined,
   type Env,
-  type Logger,
   MIN_KEY,
   NEWEST_FEATURE_VERSION,
   type PeerId,
@@ -24,17 +22,15 @@ import {
 import { type PdClient, type StoreDescriptor, withFeatureVersion } from '../../pd/index.ts';
 import { RegionFeeds } from '../feed/region-feeds.ts';
 import { TikvOnlyFeeds } from '../feed/tikv-only-feeds.ts';
-import type { KvEngine } from '../kv/kv-engine.ts';
 import { PeriodicChecks } from '../raftstore/consistency/periodic-checks.ts';
-import type { RaftLog, RaftLogOptions } from '../raftstore/log/raft-log.ts';
 import {
   type Bootstrap,
-  type ClaimedDirectory,
   claimDirectory,
   openStore,
   type StoredIdentity,
+  type StoreOptions,
 } from '../raftstore/open-store.ts';
-import type { RegionAdmin, RegionKv, RegionObserver } from '../raftstore/region-kv.ts';
+import type { RegionKv } from '../raftstore/region-kv.ts';
 import { SplitChecker, type SplitLimits } from '../raftstore/split-checker.ts';
 import type { Store } from '../raftstore/store.ts';
 import { StoreError } from '../raftstore/store-error.ts';
@@ -58,9 +54,7 @@ import { PdWorker, type StoreUsage } from './pd-worker.ts';
 import { StoreFeatures } from './store-features.ts';
 import type { FlowListener } from './store-flow.ts';
 
-export interface StoreNodeOptions {
-  /** Created if it does not exist. */
-  readonly directory: string;
+export interface StoreNodeOptions extends Omit<StoreOptions, 'bootstrap' | 'features' | 'largeEntries'> {
   /** Must not be shared with another store, because commands for its regions arrive through it. */
   readonly pd: PdClient;
   readonly transport: StoreTransport;
@@ -69,23 +63,16 @@ export interface StoreNodeOptions {
   /** host:port of its status port; '' when it has none. */
   readonly statusAddress?: string | undefined;
   readonly labels?: StoreDescriptor['labels'] | undefined;
-  /** False turns off all caches and shortcuts (see tikv-lite/README.md). The default is true. */
-  readonly shortcuts?: boolean | undefined;
   /** The store identifies itself as TiKV does, announces no feature version, and imitates TiKV's commands and change feed. */
   readonly isTikvOnly?: boolean | undefined;
-  readonly cacheBytes?: number | undefined;
-  readonly blockCacheBytes?: number | undefined;
-  readonly writeBufferBytes?: number | undefined;
   /** The memory for recent changes, from which change feeds resume without a scan. */
   readonly recentBytes?: number | undefined;
-  readonly segmentBytes?: number | undefined;
   /** When regions are split; by default as in TiKV. */
   readonly splitLimits?: Partial<SplitLimits> | undefined;
   /** The interval of region heartbeats to PD. The default is one minute. */
   readonly regionHeartbeatSeconds?: number | undefined;
   /** The time in which the store compares the replicas of all regions that it leads. The default, 0, means never. */
   readonly consistencyCheckSeconds?: number | undefined;
-  readonly observers?: readonly RegionObserver[] | undefined;
   readonly onFlow?: FlowListener | undefined;
   /** The client for the deadlock detector. Without it, only deadlocks within this store are detected immediately. */
   readonly deadlocks?: DeadlockClient | undefined;
@@ -93,11 +80,6 @@ export interface StoreNodeOptions {
   readonly leaderChecks?: LeaderCheckClient | undefined;
   /** The interval at which safe timestamps are sent. The default is one second. */
   readonly resolvedTsIntervalMs?: number | undefined;
-  readonly logger?: Logger | undefined;
-  readonly openEngine?: (() => Promise<KvEngine>) | undefined;
-  readonly openLog?: ((options: RaftLogOptions) => Promise<RaftLog>) | undefined;
-  /** The result of `claimDirectory`, if the caller has already called it. */
-  readonly claimed?: ClaimedDirectory | undefined;
   /** Called when PD has removed this store and its replicas from the cluster. The store must shut down. */
   readonly expelled?: ((reason: Error) => void) | undefined;
   /** For tests of the lock table. */
@@ -170,7 +152,7 @@ async function assemble(env: Env, options: StoreNodeOptions, bootstrap: Bootstra
     timers: env.timers,
     pd,
     descriptor: { ...descriptorOf(env, options), storeId },
-    figures: () => figuresOf(env, options.directory, store),
+    figures: () => usageOf(env, options.directory, store),
     onFlow: options.onFlow,
     findSplitKeys: (region) => checker.findMiddle(region),
     regionHeartbeatSeconds: options.regionHeartbeatSeconds,
@@ -184,13 +166,9 @@ async function assemble(env: Env, options: StoreNodeOptions, bootstrap: Bootstra
     options.isTikvOnly === true
       ? [new TikvOnlyFeeds({ feeds, timers: env.timers, store: () => defined(store, 'the store is open') })]
       : [];
-  store = await open(env, options, bootstrap, features, [
-    host,
-    feeds,
-    ...tikvFeeds,
-    worker,
-    ...(options.observers ?? []),
-  ]);
+  const observers = [host, feeds, ...tikvFeeds, worker, ...(options.observers ?? [])];
+  const largeEntries = largeEntrySupport(env.clock, pd);
+  store = await openStore(env, { ...options, bootstrap, features, observers, largeEntries });
   const safe = new SafeTimestamps();
   const collector = new GcWorker({ host, pd, timers: env.timers, logger });
   const service = new StoreKvService(store, host, new WriteQuota(), safe, () => collector.safePoint, activity);
@@ -206,10 +184,15 @@ async function assemble(env: Env, options: StoreNodeOptions, bootstrap: Bootstra
   const checkIntervalMs = 1000 * (options.consistencyCheckSeconds ?? 0);
   const periodicChecks =
     checkIntervalMs > 0 ? new PeriodicChecks({ env, store, intervalMs: checkIntervalMs }) : undefined;
-  const registered = register(env.disk, options.directory, { store, worker, checker, features });
+  const registered = joined(env.disk, options.directory).then(async () => {
+    await worker.start(store);
+    checker.start(store, worker);
+    await features.start();
+  });
   registered.catch(reportIfBug);
   const [servedFeeds = feeds] = tikvFeeds;
-  return new OpenStoreNode(env, {
+  return {
+    storeId,
     store,
     host,
     kv,
@@ -219,24 +202,23 @@ async function assemble(env: Env, options: StoreNodeOptions, bootstrap: Bootstra
     servedFeeds,
     worker,
     features,
-    checker,
-    collector,
-    resolved,
-    monitor,
-    periodicChecks,
     registered,
-  });
-}
-
-async function register(
-  disk: Disk,
-  directory: string,
-  { store, worker, checker, features }: Pick<NodeParts, 'store' | 'worker' | 'checker' | 'features'>,
-): Promise<void> {
-  await joined(disk, directory);
-  await worker.start(store);
-  checker.start(store, worker);
-  await features.start();
+    get gcSafePoint() {
+      return collector.safePoint;
+    },
+    async handOver() {
+      checker.close();
+      worker.close();
+      await transferLeaders(env, store);
+    },
+    async close() {
+      for (const part of [collector, resolved, monitor, periodicChecks, servedFeeds, feeds, checker, worker, host])
+        part?.close();
+      await features.close();
+      await checker.untilIdle();
+      await store.close();
+    },
+  };
 }
 
 function clusterDeadlocks(storeId: StoreId, { deadlocks, pd }: StoreNodeOptions): ClusterDeadlocks | undefined {
@@ -277,34 +259,7 @@ export function descriptorOf(
   };
 }
 
-function open(
-  env: Env,
-  options: StoreNodeOptions,
-  bootstrap: Bootstrap,
-  features: StoreFeatures,
-  observers: readonly RegionObserver[],
-): Promise<Store> {
-  const { directory, transport, logger, cacheBytes, blockCacheBytes, writeBufferBytes, segmentBytes } = options;
-  const { claimed, openLog } = options;
-  return openStore(env, {
-    directory,
-    transport,
-    observers,
-    bootstrap,
-    claimed,
-    features,
-    largeEntries: largeEntrySupport(env.clock, options.pd),
-    shortcuts: options.shortcuts,
-    ...(logger && { logger }),
-    ...(cacheBytes !== undefined && { cacheBytes }),
-    ...(blockCacheBytes !== undefined && { blockCacheBytes }),
-    ...(writeBufferBytes !== undefined && { writeBufferBytes }),
-    ...(segmentBytes !== undefined && { segmentBytes }),
-    ...(openLog && { openLog }),
-  });
-}
-
-async function figuresOf(env: Env, directory: string, store: Store | undefined): Promise<StoreUsage> {
+async function usageOf(env: Env, directory: string, store: Store | undefined): Promise<StoreUsage> {
   // A store whose disk has failed must still be able to report that.
   const availableBytes = await env.disk.freeBytes(directory).catch(recoverWith(() => 0));
   const usedBytes = store?.statistics.logBytes ?? 0;
@@ -320,111 +275,26 @@ async function figuresOf(env: Env, directory: string, store: Store | undefined):
   };
 }
 
-interface NodeParts {
-  readonly store: Store;
-  readonly host: RegionHost;
-  readonly kv: KvService;
-  readonly own: OwnStore;
-  readonly worker: PdWorker;
-  readonly features: StoreFeatures;
-  readonly checker: SplitChecker;
-  readonly collector: GcWorker;
-  readonly safe: SafeTimestamps;
-  readonly feeds: RegionFeeds;
-  readonly servedFeeds: StoreNode['servedFeeds'];
-  readonly resolved: ResolvedTsWorker | undefined;
-  readonly monitor: HealthMonitor | undefined;
-  readonly periodicChecks: PeriodicChecks | undefined;
-  readonly registered: Promise<void>;
-}
-
-class OpenStoreNode implements StoreNode {
-  readonly store: Store;
-  readonly host: RegionHost;
-  readonly kv: KvService;
-  readonly own: OwnStore;
-  readonly worker: PdWorker;
-  readonly safe: SafeTimestamps;
-  readonly feeds: RegionFeeds;
-  readonly servedFeeds: StoreNode['servedFeeds'];
-  readonly registered: Promise<void>;
-  readonly features: StoreFeatures;
-  readonly #env: Env;
-  readonly #checker: SplitChecker;
-  readonly #collector: GcWorker;
-  readonly #resolved: ResolvedTsWorker | undefined;
-  readonly #monitor: HealthMonitor | undefined;
-  readonly #periodicChecks: PeriodicChecks | undefined;
-
-  constructor(env: Env, parts: NodeParts) {
-    const { store, host, kv, safe, feeds, worker, checker, collector, resolved, registered } = parts;
-    this.#env = env;
-    this.#checker = checker;
-    this.#collector = collector;
-    this.#resolved = resolved;
-    this.#monitor = parts.monitor;
-    this.#periodicChecks = parts.periodicChecks;
-    this.safe = safe;
-    this.feeds = feeds;
-    this.servedFeeds = parts.servedFeeds;
-    this.store = store;
-    this.host = host;
-    this.kv = kv;
-    this.own = parts.own;
-    this.worker = worker;
-    this.features = parts.features;
-    this.registered = registered;
-  }
-
-  get storeId(): StoreId {
-    return this.store.storeId;
-  }
-
-  get gcSafePoint(): Ts {
-    return this.#collector.safePoint;
-  }
-
-  async handOver(): Promise<void> {
-    const { clock } = this.#env;
-    this.#checker.close();
-    this.worker.close();
-    const endMs = clock.monotonicMs() + HANDOVER_LIMIT_MS;
-    for (let attempt = 0; ; attempt++) {
-      const led = this.store.regions.filter(({ isLeader }) => isLeader);
-      const movable = led.flatMap((region) => {
-        const heir = heirOf(region, attempt);
-        const admin = heir === undefined ? undefined : this.store.region(region.regionId);
-        return admin === undefined || heir === undefined ? [] : [{ admin, heir }];
-      });
-      if (movable.length === 0 || clock.monotonicMs() > endMs) return;
-      await Promise.all(movable.map(({ admin, heir }) => transfer(admin, heir)));
-      await pause(this.#env.timers, HANDOVER_CHECK_MS);
-    }
-  }
-
-  async close(): Promise<void> {
-    this.#collector.close();
-    this.#resolved?.close();
-    this.#monitor?.close();
-    this.#periodicChecks?.close();
-    this.servedFeeds.close();
-    this.feeds.close();
-    this.#checker.close();
-    this.worker.close();
-    this.host.close();
-    await this.features.close();
-    await this.#checker.untilIdle();
-    await this.store.close();
+/** A region whose transfer fails holds an election later. */
+async function transferLeaders({ clock, timers }: Env, store: Store): Promise<void> {
+  const endMs = clock.monotonicMs() + HANDOVER_LIMIT_MS;
+  for (let attempt = 0; ; attempt++) {
+    const led = store.regions.filter(({ isLeader }) => isLeader);
+    const movable = led.flatMap((region) => {
+      const successor = successorOf(region, attempt);
+      const admin = successor === undefined ? undefined : store.region(region.regionId);
+      return admin === undefined || successor === undefined ? [] : [{ admin, successor }];
+    });
+    if (movable.length === 0 || clock.monotonicMs() > endMs) return;
+    await Promise.all(
+      movable.map(async ({ admin, successor }) => admin.leadership.transfer(successor).catch(reportIfBug)),
+    );
+    await pause(timers, HANDOVER_CHECK_MS);
   }
 }
 
 /** Picks another voter, a different one at each attempt. Raft brings it up to date before the transfer. */
-function heirOf({ region, peer }: RegionKv, attempt: number): PeerId | undefined {
+function successorOf({ region, peer }: RegionKv, attempt: number): PeerId | undefined {
   const others = region.peers.filter(({ peerId, role }) => role === 'voter' && peerId !== peer.peerId);
   return others[attempt % others.length]?.peerId;
-}
-
-/** If the transfer fails, the region holds an election later. */
-async function transfer(admin: RegionAdmin, heir: PeerId): Promise<void> {
-  await admin.leadership.transfer(heir).catch(reportIfBug);
 }

@@ -4,13 +4,11 @@
  */
 
 import {
-  type Clock,
   type Key,
   type KeyRange,
   keyFromBytes,
-  type Logger,
+  messageOf,
   type RegionId,
-  type Timers,
   type Tracer,
   type Ts,
 } from '../../base/index.ts';
@@ -23,7 +21,7 @@ import {
   type IdentityGuard,
   kvrpcpb,
   pathOf,
-  type RpcSecurity,
+  type RpcContext,
   tikvpb,
   type UnaryCall,
 } from '../../base/rpc/index.ts';
@@ -60,16 +58,12 @@ export interface NetworkedStore extends RaftReceiver, RegionsOfStore {
   readonly flow: { readonly slowScore: number };
 }
 
-export interface TikvServiceOptions {
+export interface TikvServiceOptions extends RpcContext {
   readonly store: NetworkedStore;
   readonly kv: KvService;
   /** The safe timestamps of the store's replicas. */
   readonly safe: SafeTimestamps;
   readonly pd: Pick<PdClient, 'askBatchSplit' | 'clusterId' | 'getAllStores'>;
-  /** For the connections on which requests are forwarded. */
-  readonly security?: RpcSecurity | undefined;
-  readonly timers: Timers;
-  readonly clock: Clock;
   /** Serves the deadlock detection requests of other stores. */
   readonly deadlocks?: DeadlockHandler | undefined;
   /** Returns the lock waits on this store. */
@@ -78,7 +72,6 @@ export interface TikvServiceOptions {
   readonly watchClients?: ((isAbandoned: (startTs: Ts) => boolean) => void) | undefined;
   /** The storage format of raw values. It never changes for a cluster. */
   readonly rawApi?: RawApiVersion | undefined;
-  readonly logger?: Logger | undefined;
   readonly tracer?: Tracer | undefined;
 }
 
@@ -199,7 +192,7 @@ function storeMethods(
         for (const region of store.regions) if (region.isLeader) await destroyWithin(kv, region, range);
         return { error: '' };
       } catch (error) {
-        return { error: error instanceof Error ? error.message : String(error) };
+        return { error: messageOf(error) };
       }
     },
 

@@ -29,19 +29,7 @@ const REMEMBERED_CHECKS = 120;
 const MAX_TRANSACTIONS = 65_536;
 
 /** One client connection, which owns the transactions that last used it. */
-export interface TxnOwner {
-  heard(): void;
-  /**
-   * The client opts in. With `endsStreams` it promises to end the stream before it drops a connection; with
-   * `saysGoodbye` it also withdraws that promise explicitly first.
-   */
-  promises(endsStreams: boolean, saysGoodbye?: boolean): void;
-  /** The stream has ended, because the client dropped the connection or its socket was closed. */
-  ended(): void;
-  closed(): void;
-}
-
-class Owner implements TxnOwner {
+export class TxnOwner {
   isPromising = false;
   isClosed = false;
   /** The client promised a graceful close and has not made one. */
@@ -54,12 +42,17 @@ class Owner implements TxnOwner {
     this.quietChecks = 0;
   }
 
+  /**
+   * The client opts in. With `endsStreams` it promises to end the stream before it drops a connection; with
+   * `saysGoodbye` it also withdraws that promise explicitly first.
+   */
   promises(endsStreams: boolean, saysGoodbye = false): void {
     this.#saysGoodbye = saysGoodbye;
     this.isPromising = true;
     this.#isMissed = endsStreams;
   }
 
+  /** The stream has ended, because the client dropped the connection or its socket was closed. */
   ended(): void {
     if (!this.#saysGoodbye) this.#isMissed = false;
   }
@@ -76,7 +69,7 @@ class Owner implements TxnOwner {
 }
 
 interface Belonging {
-  readonly owner: Owner;
+  readonly owner: TxnOwner;
   readonly atCheck: number;
 }
 
@@ -86,7 +79,7 @@ export class TxnOwners {
   readonly #transactions = new LruCache<Ts, Belonging>(MAX_TRANSACTIONS, {
     onEvict: ({ owner }) => owner.transactions--,
   });
-  readonly #watched = new Set<Owner>();
+  readonly #watched = new Set<TxnOwner>();
   #checks = 0;
   #nextCheck: TimerHandle | undefined;
 
@@ -95,12 +88,12 @@ export class TxnOwners {
   }
 
   connected(): TxnOwner {
-    return new Owner();
+    return new TxnOwner();
   }
 
   /** Records that an open transaction used a connection. */
   belongs(startTs: Ts, owner: TxnOwner): void {
-    if (!(owner instanceof Owner) || !owner.isPromising) return;
+    if (!owner.isPromising) return;
     this.ended(startTs);
     this.#transactions.set(startTs, { owner, atCheck: this.#checks });
     owner.transactions++;

@@ -1,8 +1,8 @@
 /** Protobuf conversions for what every command carries: the request context, keys and timestamps. */
 
-import { type Key, keyFromBytes, type RegionId, type Ts } from '../../../base/index.ts';
+import { type Key, type KeyRange, keyFromBytes, keyToBytes, type RegionId, type Ts } from '../../../base/index.ts';
 import type { kvrpcpb } from '../../../base/rpc/index.ts';
-import { epochFromProto, epochToProto, peerOrNone, peerToProto } from '../../../pd/rpc/index.ts';
+import { endToProto, epochFromProto, epochToProto, peerOrNone, peerToProto } from '../../../pd/rpc/index.ts';
 import type { RequestContext } from '../../txn/kv-service.ts';
 
 export const NO_BYTES = new Uint8Array(0);
@@ -82,4 +82,8 @@ export function contextToProto(context: RequestContext, flags?: CallFlags): kvrp
 export function bypassOf(context: kvrpcpb.Context | undefined): ReadonlySet<Ts> | undefined {
   const locks = context?.resolvedLocks;
   return locks === undefined || locks.length === 0 ? undefined : new Set(locks as Ts[]);
+}
+
+export function rangeToProto({ start, end }: KeyRange): kvrpcpb.KeyRange {
+  return { startKey: keyToBytes(start), endKey: endToProto(end) };
 }

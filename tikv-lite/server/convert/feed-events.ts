@@ -1,6 +1,6 @@
 /** Converts change feed events to and from cdcpb messages. */
 
-import { type Key, keyFromBytes, keyToBytes, NO_TS, type RegionId, type Ts } from '../../../base/index.ts';
+import { appendTo, type Key, keyFromBytes, keyToBytes, NO_TS, type RegionId, type Ts } from '../../../base/index.ts';
 import { cdcpb, errorpb } from '../../../base/rpc/index.ts';
 import type { CommittedChange } from '../../feed/change-feed.ts';
 import type { PrewrittenChange } from '../../feed/prewritten-versions.ts';
@@ -26,20 +26,7 @@ const { PUT, DELETE, UNKNOWN } = cdcpb.Event_Row_OpType;
 const MESSAGE_BYTES = 1 << 20;
 const ROW_OVERHEAD = 64;
 
-const NO_ROW: cdcpb.Event_Row = {
-  startTs: NO_TS,
-  commitTs: NO_TS,
-  type: INITIALIZED,
-  opType: UNKNOWN,
-  key: NO_BYTES,
-  value: NO_BYTES,
-  oldValue: NO_BYTES,
-  expireTsUnixSecs: 0n,
-  txnSource: 0n,
-  generation: 0n,
-  statementOrder: 0n,
-  hasOldValue: false,
-};
+const NO_ROW = cdcpb.Event_Row.create({ type: INITIALIZED, opType: UNKNOWN });
 
 function rowToProto(change: CommittedChange | PrewrittenChange, withOldValues: boolean): cdcpb.Event_Row {
   const { key, startTs, value, oldValue, order } = change;
@@ -175,10 +162,7 @@ function* timestampsOf(
   const regions = new Map<bigint, bigint[]>();
   for (const requestId of requestIds) {
     const name = nameOf(requestId);
-    if (name === undefined) continue;
-    const own = regions.get(name.wireId);
-    if (own === undefined) regions.set(name.wireId, [BigInt(name.regionId)]);
-    else own.push(BigInt(name.regionId));
+    if (name !== undefined) appendTo(regions, name.wireId, BigInt(name.regionId));
   }
   for (const [requestId, own] of regions) yield { events: [], resolvedTs: { regions: own, ts, requestId } };
 }

@@ -4,7 +4,7 @@
  */
 
 import { type Key, keyFromBytes, keyToBytes, NO_TS, type Ts } from '../../../base/index.ts';
-import { kvrpcpb } from '../../../base/rpc/index.ts';
+import { type deadlock, kvrpcpb } from '../../../base/rpc/index.ts';
 import type { KeyError, WriteConflictReason } from '../../mvcc/key-error.ts';
 import type { LockInfo, LockKind } from '../../mvcc/lock.ts';
 import { atMostUint32, keysFromBytes, NO_BYTES } from './basics.ts';
@@ -110,39 +110,22 @@ export function keyErrorToProto(error: KeyError): kvrpcpb.KeyError {
 
 type Deadlock = Extract<KeyError, { kind: 'deadlock' }>;
 
-/** Each transaction of the chain waits for the next, the last one for the first. */
-function deadlockToProto({ key, lockTs, waitChain }: Deadlock): kvrpcpb.Deadlock {
-  const entries = waitChain.map((txn, at) => ({
-    txn,
-    waitForTxn: waitChain[(at + 1) % waitChain.length]!,
-    keyHash: 0n,
-    key: NO_BYTES,
-    resourceGroupTag: NO_BYTES,
-    waitTime: 0n,
-  }));
-  const bytes = keyToBytes(key);
-  return { lockTs, lockKey: bytes, deadlockKeyHash: 0n, waitChain: entries, deadlockKey: bytes };
+export function waitForEntry(txn: bigint, waitForTxn: bigint): deadlock.WaitForEntry {
+  return { txn, waitForTxn, keyHash: 0n, key: NO_BYTES, resourceGroupTag: NO_BYTES, waitTime: 0n };
 }
 
-/** Errors without a field of their own. */
-type Aborted = Exclude<
-  KeyError,
-  {
-    kind:
-      | 'key-is-locked'
-      | 'write-conflict'
-      | 'already-exist'
-      | 'deadlock'
-      | 'commit-ts-expired'
-      | 'commit-ts-too-large'
-      | 'txn-not-found'
-      | 'txn-lock-not-found'
-      | 'primary-mismatch'
-      | 'assertion-failed';
-  }
->;
+/** Each transaction of the chain waits for the next, the last one for the first. */
+export function waitChainToProto(chain: readonly Ts[]): deadlock.WaitForEntry[] {
+  return chain.map((txn, at) => waitForEntry(txn, chain[(at + 1) % chain.length]!));
+}
 
-function aborted(error: Aborted): kvrpcpb.KeyError {
+function deadlockToProto({ key, lockTs, waitChain }: Deadlock): kvrpcpb.Deadlock {
+  const bytes = keyToBytes(key);
+  return { lockTs, lockKey: bytes, deadlockKeyHash: 0n, waitChain: waitChainToProto(waitChain), deadlockKey: bytes };
+}
+
+/** Converts an error that has no field of its own. */
+function aborted(error: KeyError): kvrpcpb.KeyError {
   const abortDetail: kvrpcpb.AbortDetail = {
     kind: error.kind,
     key: 'key' in error ? keyToBytes(error.key) : NO_BYTES,
@@ -153,7 +136,7 @@ function aborted(error: Aborted): kvrpcpb.KeyError {
   return { retryable: '', abort: abortText(error), abortDetail };
 }
 
-function abortText(error: Aborted): string {
+function abortText(error: KeyError): string {
   if (error.kind === 'invalid-request') return error.message;
   if (error.kind === 'invalid-txn-tso')
     return `commit timestamp ${error.commitTs} is not above start timestamp ${error.startTs}`;
@@ -229,7 +212,7 @@ function abortedFromProto({ abort, retryable, abortDetail }: kvrpcpb.KeyError): 
   if (abort === '' && retryable !== '') return ROLLED_BACK;
   if (abortDetail === undefined) return abortFromText(abort);
   const key: Key = keyFromBytes(abortDetail.key);
-  const kind = abortDetail.kind as Aborted['kind'];
+  const kind = abortDetail.kind as KeyError['kind'];
   switch (kind) {
     case 'committed':
       return { kind, key, commitTs: abortDetail.commitTs as Ts };

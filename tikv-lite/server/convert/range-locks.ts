@@ -1,6 +1,6 @@
 /** Converts the range lock requests to and from their kvrpcpb messages. */
 
-import { type KeyRange, keyFromBytes, keyToBytes, type Ts } from '../../../base/index.ts';
+import { keyFromBytes, keyToBytes, type Ts } from '../../../base/index.ts';
 import type { kvrpcpb } from '../../../base/rpc/index.ts';
 import { rangeFromProto } from '../../../pd/rpc/index.ts';
 import { RANGE_LOCK_MODES, type RangeLockMode, type RangeRead } from '../../mvcc/range-lock.ts';
@@ -12,11 +12,7 @@ import type {
   ReleaseRangesRequest,
   ReserveCommitRequest,
 } from '../../txn/region-service.ts';
-import { contextToProto, keysFromBytes, NO_BYTES } from './basics.ts';
-
-function bounds({ start, end }: KeyRange): kvrpcpb.KeyRange {
-  return { startKey: keyToBytes(start), endKey: end === undefined ? NO_BYTES : keyToBytes(end) };
-}
+import { contextToProto, keysFromBytes, rangeToProto } from './basics.ts';
 
 export function modeToProto(mode: RangeLockMode): kvrpcpb.RangeLock_Mode {
   return RANGE_LOCK_MODES.indexOf(mode) as kvrpcpb.RangeLock_Mode;
@@ -28,7 +24,7 @@ export function modeFromProto(mode: kvrpcpb.RangeLock_Mode): RangeLockMode {
 }
 
 export function rangeReadToProto({ range, sinceTs }: RangeRead): kvrpcpb.RangeRead {
-  return { sinceTs, ...bounds(range) };
+  return { sinceTs, ...rangeToProto(range) };
 }
 
 export function rangeReadFromProto({ startKey, endKey, sinceTs }: kvrpcpb.RangeRead): RangeRead {
@@ -45,7 +41,7 @@ export function lockRangesToProto(
     startVersion: request.startTs,
     locks: request.locks.map(({ range, mode }) => ({
       mode: modeToProto(mode),
-      ...bounds(range),
+      ...rangeToProto(range),
     })),
     intents: request.intents.map(keyToBytes),
     readTs: request.readTs,
@@ -93,7 +89,7 @@ export function releaseRangesToProto(
   context: RequestContext,
   { startTs, commitTs, range }: ReleaseRangesRequest,
 ): kvrpcpb.ReleaseRangesRequest {
-  return { context: contextToProto(context), startVersion: startTs, commitVersion: commitTs, ...bounds(range) };
+  return { context: contextToProto(context), startVersion: startTs, commitVersion: commitTs, ...rangeToProto(range) };
 }
 
 export function releaseRangesFromProto(request: kvrpcpb.ReleaseRangesRequest): ReleaseRangesRequest {

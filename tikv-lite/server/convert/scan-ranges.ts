@@ -1,17 +1,13 @@
 /** Converts the ScanRanges command to and from its protobuf messages. */
 
-import { type KeyRange, type KvPair, keyFromBytes, keyToBytes, type Ts } from '../../../base/index.ts';
+import { type KvPair, keyFromBytes, keyToBytes, type Ts } from '../../../base/index.ts';
 import type { kvrpcpb } from '../../../base/rpc/index.ts';
-import { endToProto, rangeFromProto } from '../../../pd/rpc/index.ts';
+import { rangeFromProto } from '../../../pd/rpc/index.ts';
 import { readTsOf } from '../../mvcc/read.ts';
 import type { RequestContext } from '../../txn/kv-service.ts';
 import type { ScanRangesReply, ScanRangesRequest } from '../../txn/scan-ranges.ts';
-import { bypassOf, contextToProto } from './basics.ts';
+import { bypassOf, contextToProto, rangeToProto } from './basics.ts';
 import { modeFromProto, modeToProto } from './range-locks.ts';
-
-function rangeToProto({ start, end }: KeyRange): kvrpcpb.KeyRange {
-  return { startKey: keyToBytes(start), endKey: endToProto(end) };
-}
 
 export function scanRangesToProto(context: RequestContext, request: ScanRangesRequest): kvrpcpb.ScanRangesRequest {
   return {
