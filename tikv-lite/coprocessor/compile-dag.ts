@@ -122,8 +122,15 @@ function compileAggregation({ groupBy, aggregates }: DagAggregation): Stage {
   const calls = aggregates.map(compileAggregate);
   return (input, evaluation) => {
     if (keys.length > 0) return new HashAggregation(input, keys, calls, evaluation);
-    const watched = new WatchedInput(input);
-    return new PartialTotals(new HashAggregation(watched, keys, calls, evaluation), watched);
+    // An empty input has no partial aggregate. The final aggregation produces the result for an empty table.
+    let hasRows = false;
+    const watched = new MappedBatches(input, (batch) => {
+      hasRows ||= batch !== null;
+      return batch;
+    });
+    return new MappedBatches(new HashAggregation(watched, keys, calls, evaluation), (batch) =>
+      hasRows ? batch : null,
+    );
   };
 }
 
@@ -191,12 +198,14 @@ function batchOf(vectors: readonly Datum[][], types: readonly FieldType[], lengt
   return { length, columns: vectors.map((values, i) => plainVector(types[i] as FieldType, values)) };
 }
 
-class WatchedInput implements Operator {
+/** Passes each batch of an operator, and the null at its end, through a function. */
+class MappedBatches implements Operator {
   readonly output: readonly FieldType[];
-  hasRows = false;
+  readonly #map: (batch: Batch | null) => Batch | null;
   readonly #input: Operator;
 
-  constructor(input: Operator) {
+  constructor(input: Operator, map: (batch: Batch | null) => Batch | null) {
+    this.#map = map;
     this.#input = input;
     this.output = input.output;
   }
@@ -206,38 +215,10 @@ class WatchedInput implements Operator {
   }
 
   next(): ValueOrPromise<Batch | null> {
-    return chain(this.#input.next(), (batch) => {
-      if (batch !== null) this.hasRows = true;
-      return batch;
-    });
+    return chain(this.#input.next(), this.#map);
   }
 
   close(): ValueOrPromise<void> {
     return this.#input.close();
-  }
-}
-
-/** Suppresses the partial aggregate of an empty input. The final aggregation produces the result for an empty table. */
-class PartialTotals implements Operator {
-  readonly output: readonly FieldType[];
-  readonly #totals: Operator;
-  readonly #input: WatchedInput;
-
-  constructor(totals: Operator, input: WatchedInput) {
-    this.#totals = totals;
-    this.#input = input;
-    this.output = totals.output;
-  }
-
-  open(): ValueOrPromise<void> {
-    return this.#totals.open();
-  }
-
-  next(): ValueOrPromise<Batch | null> {
-    return chain(this.#totals.next(), (batch) => (this.#input.hasRows ? batch : null));
-  }
-
-  close(): ValueOrPromise<void> {
-    return this.#totals.close();
   }
 }

@@ -144,7 +144,7 @@ class RegionSource implements PairSource {
         );
       }
       const page = this.#region.scan(range, at, limit, this.#reverse, bypass);
-      if (isPromise(page)) return page.then((late) => this.#continue(late, limit, maxPairs));
+      if (isPromise(page)) return page.then((late) => this.#taken(this.#take(late, limit), maxPairs));
       const pairs = this.#take(page, limit);
       if (pairs === undefined || pairs.length > 0) return this.#counted(pairs ?? []);
       const pause = this.pauseIfDue();
@@ -184,10 +184,6 @@ class RegionSource implements PairSource {
       if (pair !== undefined) taken.push(pair);
     }
     return taken;
-  }
-
-  #continue(page: ScanPage | LockedRead, limit: number, maxPairs: number): ValueOrPromise<SourcePage> {
-    return this.#taken(this.#take(page, limit), maxPairs);
   }
 
   #taken(pairs: readonly KvPair[] | undefined, maxPairs: number): ValueOrPromise<SourcePage> {

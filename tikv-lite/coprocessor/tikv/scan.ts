@@ -105,13 +105,13 @@ export function translateScan({ table, index, offsets, types, reverse }: DagScan
 
 /** Every column is nullable, so that a row that was written before the column was added never counts as corrupt. */
 function typeToProto(type: FieldType): tipb.ColumnInfo {
-  const told = needsRestoredData(type) ? RESTORED_TEXT : tikvTypeOf(type);
+  const sent = needsRestoredData(type) ? RESTORED_TEXT : tikvTypeOf(type);
   return {
-    tp: typeCode(told),
-    collation: collationToProto(told),
-    columnLen: told.class === 'decimal' ? told.length : -1,
-    decimal: told.scale,
-    flag: typeFlags(told),
+    tp: typeCode(sent),
+    collation: collationToProto(sent),
+    columnLen: sent.class === 'decimal' ? sent.length : -1,
+    decimal: sent.scale,
+    flag: typeFlags(sent),
     elems: [],
   };
 }

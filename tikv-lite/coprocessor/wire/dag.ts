@@ -10,7 +10,8 @@ import {
   findTimeZone,
   type SqlMode,
 } from '../../../engine/index.ts';
-import type { DagExecutor, DagProjection, DagRequest } from '../dag.ts';
+import { outputTypes } from '../compile-dag.ts';
+import type { DagExecutor, DagProjection } from '../dag.ts';
 import { DagEvaluation } from '../dag-evaluation.ts';
 import type { CoprocessorRequest, DagSettings } from '../request.ts';
 import {
@@ -74,7 +75,7 @@ export function dagToProto(request: CoprocessorRequest): tipb.DAGRequest {
   const offset = /^[+-]/.test(settings.timeZone.name);
   return tipb.DAGRequest.create({
     executors,
-    outputOffsets: mapped === undefined ? outputCount(dag) : [...mapped],
+    outputOffsets: [...(mapped ?? outputTypes(dag).keys())],
     flags: flagsOf(settings) | (settings.timeZone.isFixed || settings.omitsRepeatMarks ? 0n : READS_REPEAT_MARKS),
     sqlMode: MODES.reduce((bits, [mode, bit]) => (settings.sqlMode[mode] ? bits | bit : bits), 0n),
     timeZoneName: offset ? '' : settings.timeZone.name,
@@ -83,15 +84,6 @@ export function dagToProto(request: CoprocessorRequest): tipb.DAGRequest {
     encodeType: tipb.EncodeType.TypeDefault,
     collectExecutionSummaries: false,
   });
-}
-
-function outputCount({ executors }: DagRequest): number[] {
-  let count = 0;
-  for (const step of executors) {
-    if (step.kind === 'projection') count = step.expressions.length;
-    else if (step.kind === 'aggregation') count = step.groupBy.length + step.aggregates.length;
-  }
-  return Array.from({ length: count }, (_, i) => i);
 }
 
 function flagsOf({ statementKind, ignoreErrors }: DagSettings): bigint {
@@ -149,14 +141,8 @@ export function dagFromProto(message: tipb.DAGRequest): Pick<CoprocessorRequest,
     throw new WireError(`the DAG request has no executors or too many (${message.executors.length})`);
   const scan = scanFromProto(first);
   const executors: DagExecutor[] = [];
-  let types: readonly FieldType[] = scan.types;
-  for (const executor of others) {
-    const step = executorFromProto(executor, types);
-    executors.push(step);
-    if (step.kind === 'projection') types = step.expressions.map(({ type }) => type);
-    if (step.kind === 'aggregation') types = [...step.groupBy, ...step.aggregates].map(({ type }) => type);
-  }
-  const output = chosen(message.outputOffsets, types);
+  for (const executor of others) executors.push(executorFromProto(executor, outputTypes({ scan, executors })));
+  const output = chosen(message.outputOffsets, outputTypes({ scan, executors }));
   const dag = { scan, executors: output === undefined ? executors : [...executors, output] };
   return { dag, settings: settingsFromProto(message) };
 }

@@ -111,45 +111,26 @@ export function fieldTypeToProto(type: FieldType): tipb.FieldType {
   };
 }
 
-export interface WireType {
-  readonly code: number;
-  readonly flags: number;
-  readonly length: number;
-  readonly scale: number;
-  readonly collation: number;
-  readonly elements: readonly string[];
-}
-
 /** Throws AssertionError for a type code that does not exist. */
-export function fieldTypeFromWire(wire: WireType): FieldType {
-  const collation = storedCollation(findCollation(Math.abs(wire.collation)) ?? defaultCollation);
-  const code = wire.code === VAR_STRING ? VARCHAR : wire.code;
+export function fieldTypeFromProto(type: tipb.FieldType): FieldType {
+  const { tp = 0, flag = 0, flen = -1, decimal = 0, collate = binaryCollation.id, elems } = type;
+  const collation = storedCollation(findCollation(Math.abs(collate)) ?? defaultCollation);
+  const code = tp === VAR_STRING ? VARCHAR : tp;
   const suffix = collation.id === binaryCollation.id && names.has(`${code}b`) ? 'b' : '';
-  const name = defined(names.get(`${code}${suffix}`), `type code ${wire.code} is known`);
-  const computedScale = (wire.flags >> COMPUTED_SCALE_SHIFT) & 31;
+  const name = defined(names.get(`${code}${suffix}`), `type code ${tp} is known`);
+  const computedScale = (flag >> COMPUTED_SCALE_SHIFT) & 31;
   return {
     ...fieldTypes.bigint(),
     name,
     class: TYPES[name].class,
-    unsigned: (wire.flags & UNSIGNED) !== 0,
-    zerofill: (wire.flags & ZEROFILL) !== 0,
-    nullable: (wire.flags & NOT_NULL) === 0,
-    length: wire.length,
-    scale: wire.scale,
+    unsigned: (flag & UNSIGNED) !== 0,
+    zerofill: (flag & ZEROFILL) !== 0,
+    nullable: (flag & NOT_NULL) === 0,
+    length: flen,
+    scale: decimal,
     ...(computedScale === 0 ? {} : { computedScale }),
     collation,
     charset: defined(findCharset(collation.charset), `collation ${collation.name} has a character set`),
-    elements: wire.elements,
+    elements: elems,
   };
-}
-
-export function fieldTypeFromProto(type: tipb.FieldType): FieldType {
-  return fieldTypeFromWire({
-    code: type.tp ?? 0,
-    flags: type.flag ?? 0,
-    length: type.flen ?? -1,
-    scale: type.decimal ?? 0,
-    collation: type.collate ?? -binaryCollation.id,
-    elements: type.elems,
-  });
 }

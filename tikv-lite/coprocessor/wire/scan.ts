@@ -25,7 +25,7 @@ import {
 import type { DagScan } from '../dag.ts';
 import { readDatum, writeDatum } from './datum.ts';
 import { WireError } from './expression.ts';
-import { collationToProto, fieldTypeFromWire, lengthToProto, typeCode, typeFlags } from './field-type.ts';
+import { collationToProto, fieldTypeFromProto, lengthToProto, typeCode, typeFlags } from './field-type.ts';
 
 /** The hidden row id in place of a column id. */
 const ROW_ID = -1n;
@@ -161,15 +161,8 @@ function part(columnOffset: number, prefixLength = -1): IndexColumn {
 }
 
 function columnFromProto(message: tipb.ColumnInfo, offset: number): ColumnInfo {
-  const type = fieldTypeFromWire({
-    code: message.tp ?? 0,
-    flags: message.flag ?? 0,
-    length: message.columnLen ?? -1,
-    scale: message.decimal ?? 0,
-    collation: message.collation ?? 0,
-    elements: message.elems,
-  });
-  const { defaultVal } = message;
+  const { tp, flag, columnLen, decimal, collation = 0, elems, defaultVal } = message;
+  const type = fieldTypeFromProto({ tp, flag, flen: columnLen, decimal, collate: collation, elems });
   return {
     id: Number(message.columnId ?? 0n) as ColumnId,
     name: `Column#${offset}`,
