@@ -1,19 +1,14 @@
 /** The change feed of a cluster. PD locates the regions, and each store streams the changes of those that it leads. */
 
-import type { KeyRange, StoreId, Timers } from '../../base/index.ts';
+import type { KeyRange, Timers } from '../../base/index.ts';
 import type { PdClient } from '../../pd/index.ts';
 import { regionRangeOf, userRangeOf } from '../raftstore/region-keys.ts';
 import type { ChangeFeed } from './change-feed.ts';
-import type { FeedStream, FeedSubscriber } from './region-feed.ts';
 import { type FeedStores, type LedRegion, Subscription } from './subscription.ts';
 
-export interface ClusterFeedParts {
+export interface ClusterFeedParts extends Omit<FeedStores, 'regionsIn' | 'gcSafePoint'> {
   readonly pd: Pick<PdClient, 'scanRegions' | 'getGcState'>;
   readonly timers: Timers;
-  connect(storeId: StoreId, follower: FeedSubscriber): FeedStream;
-  readonly settleLocks: FeedStores['settleLocks'];
-  readonly tikv?: FeedStores['tikv'];
-  readonly logger?: FeedStores['logger'];
 }
 
 const REGIONS_PER_LOOKUP = 1024;

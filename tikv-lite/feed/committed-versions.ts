@@ -51,11 +51,11 @@ export interface FoundChange extends CommittedChange {
 export function newRecordOf(operation: WriteOperation): Uint8Array | undefined {
   if (operation.kind === 'delete' || operation.key.charCodeAt(0) !== DATA) return undefined;
   const record = operation.kind === 'run' ? operation.valueAt(0) : operation.value;
-  return isNews(record) ? record : undefined;
+  return isDeliverable(record) ? record : undefined;
 }
 
 /** Ingested versions (`mvcc/commands/ingest.ts`) have commit_ts 0 and are not delivered. */
-function isNews(record: Uint8Array): boolean {
+function isDeliverable(record: Uint8Array): boolean {
   return isVersion(record) && (commitHighOf(record) !== 0 || commitLowOf(record) !== 0);
 }
 
@@ -74,7 +74,7 @@ export function committedVersions(
     const family = operation.key.charCodeAt(0);
     if (withoutIndexes && family === DATA && isIndexKey(operation.key, DATA_FAMILY.length)) continue;
     const record = operation.value;
-    if (family === DATA ? !isNews(record) : !isOutOfOrderVersion(operation, operations[i + 1])) continue;
+    if (family === DATA ? !isDeliverable(record) : !isOutOfOrderVersion(operation, operations[i + 1])) continue;
     const before = family === DATA ? operations[i - 1] : undefined;
     if (isStatusOf(before, operation.key)) continue;
     if (last === undefined || !hasSameTimestamps(record, last)) {

@@ -13,7 +13,7 @@ import type { DecidedTransactions } from './decided-transactions.ts';
 import type { PrewrittenKeys } from './prewritten-versions.ts';
 import type { DecidedTransaction, FeedEvent } from './region-feed.ts';
 
-interface Told {
+interface Streamed {
   readonly primary: Key;
   /** One of its commits has been delivered, and with it the commit_ts. */
   isDecided: boolean;
@@ -26,41 +26,41 @@ interface Told {
 export class LargeTransactions {
   /** The transactions that already had locks at registration time. */
   readonly #earlier: ReadonlySet<Ts>;
-  readonly #told = new Map<Ts, Told>();
+  readonly #streamed = new Map<Ts, Streamed>();
 
   constructor(earlier: readonly Ts[]) {
     this.#earlier = new Set(earlier);
   }
 
   get isEmpty(): boolean {
-    return this.#told.size === 0;
+    return this.#streamed.size === 0;
   }
 
   has(startTs: Ts): boolean {
-    return this.#told.has(startTs);
+    return this.#streamed.has(startTs);
   }
 
   /** Records a prewrite, and returns whether its changes are to be delivered now. */
   begin({ startTs, primary }: Pick<PrewrittenKeys, 'startTs' | 'primary'>): boolean {
     if (this.#earlier.has(startTs)) return false;
-    if (!this.#told.has(startTs))
-      this.#told.set(startTs, { primary, isDecided: false, isAnnounced: false, isUnlocked: false });
+    if (!this.#streamed.has(startTs))
+      this.#streamed.set(startTs, { primary, isDecided: false, isAnnounced: false, isUnlocked: false });
     return true;
   }
 
   /** Returns whether a committed change was already delivered as a prewrite. */
-  hasTold({ startTs, key }: CommittedChange): boolean {
-    const told = this.#told.get(startTs);
-    return told !== undefined && key !== told.primary;
+  wasDelivered({ startTs, key }: CommittedChange): boolean {
+    const streamed = this.#streamed.get(startTs);
+    return streamed !== undefined && key !== streamed.primary;
   }
 
   /** The transactions whose first commit is among the changes. */
   decidedBy(changes: readonly CommittedChange[]): readonly DecidedTransaction[] {
     const decided: DecidedTransaction[] = [];
     for (const { startTs, commitTs } of changes) {
-      const told = this.#told.get(startTs);
-      if (told === undefined || told.isDecided) continue;
-      told.isDecided = true;
+      const streamed = this.#streamed.get(startTs);
+      if (streamed === undefined || streamed.isDecided) continue;
+      streamed.isDecided = true;
       decided.push({ startTs, commitTs });
     }
     return decided;
@@ -70,23 +70,23 @@ export class LargeTransactions {
    * Returns the events to send before the resolved ts advances. `locked` are the transactions that still have locks in
    * the region.
    */
-  news(requestId: number, locked: readonly Ts[], decided: DecidedTransactions): readonly FeedEvent[] {
-    const news: FeedEvent[] = [];
-    for (const [startTs, told] of this.#told) {
+  dueEvents(requestId: number, locked: readonly Ts[], decided: DecidedTransactions): readonly FeedEvent[] {
+    const events: FeedEvent[] = [];
+    for (const [startTs, streamed] of this.#streamed) {
       const commitTs = decided.commitTsOf(startTs);
-      if (!told.isDecided && !told.isAnnounced && commitTs !== undefined) {
-        told.isAnnounced = true;
-        news.push({ kind: 'decided', requestId, transaction: { startTs, commitTs } });
+      if (!streamed.isDecided && !streamed.isAnnounced && commitTs !== undefined) {
+        streamed.isAnnounced = true;
+        events.push({ kind: 'decided', requestId, transaction: { startTs, commitTs } });
       }
-      if (told.isUnlocked || locked.includes(startTs)) continue;
-      told.isUnlocked = true;
-      news.push({ kind: 'unlocked', requestId, startTs });
+      if (streamed.isUnlocked || locked.includes(startTs)) continue;
+      streamed.isUnlocked = true;
+      events.push({ kind: 'unlocked', requestId, startTs });
     }
-    return news;
+    return events;
   }
 
   /** Called once 'unlocked' has been delivered. */
   forget(startTs: Ts): void {
-    this.#told.delete(startTs);
+    this.#streamed.delete(startTs);
   }
 }

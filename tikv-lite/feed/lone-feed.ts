@@ -30,7 +30,7 @@ export function feedOfLoneStore({ store, host, feeds, pd, timers }: LoneFeedPart
   const clients = { router, oracle: pd, resolver: new LockResolver({ router, oracle: pd, timers, random: undefined }) };
   const stores: FeedStores = {
     regionsIn,
-    connect: (_, follower) => feeds.connect(follower),
+    connect: (_, subscriber) => feeds.connect(subscriber),
     // A lone store is cleaned by its storage, which records only the transaction safe point.
     gcSafePoint: async () => (await pd.getGcState()).txnSafePoint,
     settleLocks: (range, upTo, isWanted) => settleLocksIn(clients, range, upTo, isWanted),

@@ -11,6 +11,7 @@
  */
 
 import {
+  appendTo,
   isPromise,
   type KeyRange,
   NO_TS,
@@ -80,7 +81,7 @@ export class RegionFeeds implements RegionObserver {
   readonly #options: RegionFeedsOptions;
   readonly #recent: RecentWrites;
   readonly #streams = new Set<StoreStream>();
-  readonly #followed = new Map<RegionId, Registration[]>();
+  readonly #subscribed = new Map<RegionId, Registration[]>();
   #joining: Joining[] = [];
   readonly #scanning = new Set<Registration>();
   readonly #decided = new DecidedTransactions();
@@ -122,26 +123,18 @@ export class RegionFeeds implements RegionObserver {
     for (const stream of [...this.#streams]) stream.close();
   }
 
-  connect(follower: FeedSubscriber): FeedStream {
+  connect(subscriber: FeedSubscriber): FeedStream {
+    const decided: FeedStream['decided'] = (transaction) => {
+      if (this.#decided.note(transaction)) this.#soon();
+    };
     const stream = new StoreStream(
       {
         timers: this.#options.timers,
         waitingBytes: this.#options.waitingBytes ?? MAX_WAITING_BYTES,
         reader: () => this.#openStore().engine,
-        register: (from, request) => this.#join({ stream: from, request }),
         caughtUp: (registration) => this.#caughtUp(registration),
         ended: (registration) => this.#ended(registration),
-        hurry: () => {
-          this.#isHurried = true;
-          this.#advance();
-        },
-        pushed: (transactions) => {
-          for (const transaction of transactions) this.#options.host.concurrency.pushed.note(transaction);
-          this.#advance();
-        },
-        decided: (transaction) => {
-          if (this.#decided.note(transaction)) this.#soon();
-        },
+        decided,
         refused: () => {
           this.refusals++;
         },
@@ -150,10 +143,23 @@ export class RegionFeeds implements RegionObserver {
           this.#joining = this.#joining.filter((one) => one.stream !== closed);
         },
       },
-      follower,
+      subscriber,
     );
     this.#streams.add(stream);
-    return stream;
+    return {
+      register: (request) => this.#join({ stream, request }),
+      deregister: (requestId) => stream.deregister(requestId),
+      hurry: () => {
+        this.#isHurried = true;
+        this.#advance();
+      },
+      pushed: (transactions) => {
+        for (const transaction of transactions) this.#options.host.concurrency.pushed.note(transaction);
+        this.#advance();
+      },
+      decided,
+      close: () => stream.close(),
+    };
   }
 
   #openStore(): FeedSourceStore {
@@ -191,9 +197,9 @@ export class RegionFeeds implements RegionObserver {
 
   applied(regionId: RegionId, operations: readonly WriteOperation[], entry: Uint8Array): void {
     const hasCommits = this.#recent.add(entry, operations);
-    if (this.#followed.size === 0) return;
+    if (this.#subscribed.size === 0) return;
     const lock = hasCommits ? undefined : largeLockIn(operations);
-    const registrations = hasCommits || lock !== undefined ? this.#followed.get(regionId) : undefined;
+    const registrations = hasCommits || lock !== undefined ? this.#subscribed.get(regionId) : undefined;
     if (registrations === undefined) return;
     const write = new AppliedWrite(entry, operations, lock && new PrewrittenKeys(operations, lock));
     for (const registration of [...registrations])
@@ -229,7 +235,8 @@ export class RegionFeeds implements RegionObserver {
   }
 
   #fail(regionId: RegionId, error: RegionError): void {
-    for (const registration of [...(this.#followed.get(regionId) ?? [])]) registration.stream.fail(registration, error);
+    for (const registration of [...(this.#subscribed.get(regionId) ?? [])])
+      registration.stream.fail(registration, error);
   }
 
   // Timestamps.
@@ -270,7 +277,7 @@ export class RegionFeeds implements RegionObserver {
     const states = new Map<RegionId, ResolvedState | undefined>();
     const stateOf = (registration: Registration): ResolvedState | undefined => {
       const { regionId } = registration;
-      const whole = this.#toldWhole(registration);
+      const whole = this.#fullyDelivered(registration);
       if (whole !== undefined) return this.#resolvedState(regionId, freshTs, whole);
       if (!states.has(regionId)) states.set(regionId, this.#resolvedState(regionId, freshTs));
       return states.get(regionId);
@@ -312,12 +319,12 @@ export class RegionFeeds implements RegionObserver {
    * Returns the committed transactions that still have locks in the region, but whose changes the subscriber has in
    * full.
    */
-  #toldWhole(registration: Registration): ReadonlySet<Ts> | undefined {
+  #fullyDelivered(registration: Registration): ReadonlySet<Ts> | undefined {
     const { large, regionId } = registration;
     if (large === undefined) return undefined;
     const locked = this.#options.host.region(regionId)?.pending.largeTransactions ?? [];
-    for (const event of large.news(registration.request.requestId, locked, this.#decided))
-      registration.stream.tell(event);
+    for (const event of large.dueEvents(registration.request.requestId, locked, this.#decided))
+      registration.stream.enqueue(event);
     const whole = locked.filter((startTs) => {
       const commitTs = this.#decided.commitTsOf(startTs);
       return commitTs !== undefined && (large.has(startTs) || commitTs <= registration.request.after);
@@ -348,7 +355,7 @@ export class RegionFeeds implements RegionObserver {
   }
 
   #refuse(stream: StoreStream, { requestId }: FeedRegistration, error: RegionError): void {
-    stream.tell({ kind: 'failed', requestId, error });
+    stream.enqueue({ kind: 'failed', requestId, error });
     stream.flush();
   }
 
@@ -384,9 +391,7 @@ export class RegionFeeds implements RegionObserver {
     const isWhole = range.start === start && range.end === end;
     const { largeTransactions = [] } = this.#options.host.region(regionId)?.pending ?? {};
     const registration = new Registration(stream, request, { isWhole, ts: state.ts, largeTransactions });
-    const followed = this.#followed.get(regionId);
-    if (followed === undefined) this.#followed.set(regionId, [registration]);
-    else followed.push(registration);
+    appendTo(this.#subscribed, regionId, registration);
     if (recent === undefined) {
       this.#scanning.add(registration);
       this.scans++;
@@ -404,9 +409,9 @@ export class RegionFeeds implements RegionObserver {
 
   #ended(registration: Registration): void {
     const { regionId } = registration;
-    const others = this.#followed.get(regionId)?.filter((one) => one !== registration) ?? [];
-    if (others.length > 0) this.#followed.set(regionId, others);
-    else this.#followed.delete(regionId);
+    const others = this.#subscribed.get(regionId)?.filter((one) => one !== registration) ?? [];
+    if (others.length > 0) this.#subscribed.set(regionId, others);
+    else this.#subscribed.delete(regionId);
     if (this.#scanning.delete(registration) && this.#joining.length > 0) this.#soon();
   }
 }

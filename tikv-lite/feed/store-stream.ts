@@ -6,13 +6,12 @@
  * cancelled as congested. The subscriber then registers that region again from its resolved ts.
  */
 
-import { type Key, type RegionId, type Timers, type Ts, yieldNow } from '../../base/index.ts';
+import { appendTo, type Key, type RegionId, type Timers, type Ts, yieldNow } from '../../base/index.ts';
 import { rangeContains } from '../kv/key-tree.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import { isIndexKey } from '../mvcc/index-keys.ts';
 import { fillOldValues } from '../mvcc/older-versions.ts';
 import { RegionError } from '../raftstore/region-kv.ts';
-import type { PushedTransaction } from '../txn/pushed-transactions.ts';
 import type { CommittedChange } from './change-feed.ts';
 import type { AppliedWrite, FoundChange } from './committed-versions.ts';
 import { LargeTransactions } from './large-transactions.ts';
@@ -21,7 +20,6 @@ import type {
   DecidedTransaction,
   FeedEvent,
   FeedRegistration,
-  FeedStream,
   FeedSubscriber,
   OpenTransaction,
 } from './region-feed.ts';
@@ -92,54 +90,35 @@ export interface StoreStreamHost {
   readonly timers: Timers;
   readonly waitingBytes: number;
   reader(): KvReader;
-  register(stream: StoreStream, request: FeedRegistration): void;
   /** Called when the registration's backlog has been sent. */
   caughtUp(registration: Registration): void;
   ended(registration: Registration): void;
-  hurry(): void;
-  pushed(transactions: readonly PushedTransaction[]): void;
   decided(transaction: DecidedTransaction): void;
   refused(): void;
   closed(stream: StoreStream): void;
 }
 
-export class StoreStream implements FeedStream {
+export class StoreStream {
   readonly #host: StoreStreamHost;
-  readonly #follower: FeedSubscriber;
+  readonly #subscriber: FeedSubscriber;
   readonly registrations = new Map<number, Registration>();
   #waiting: (WaitingWrite | FeedEvent)[] = [];
   #waitingBytes = 0;
   /** The registrations with a backlog, served round-robin. */
-  readonly #owing: Registration[] = [];
+  readonly #backlogged: Registration[] = [];
   /** The number of queued 'resolved' events. */
   #untakenTimestamps = 0;
   #isFlushing = false;
   #isClosed = false;
 
-  constructor(host: StoreStreamHost, follower: FeedSubscriber) {
+  constructor(host: StoreStreamHost, subscriber: FeedSubscriber) {
     this.#host = host;
-    this.#follower = follower;
-  }
-
-  register(request: FeedRegistration): void {
-    if (!this.#isClosed) this.#host.register(this, request);
+    this.#subscriber = subscriber;
   }
 
   deregister(requestId: number): void {
     const registration = this.registrations.get(requestId);
     if (registration !== undefined) this.end(registration);
-  }
-
-  hurry(): void {
-    this.#host.hurry();
-  }
-
-  pushed(transactions: readonly PushedTransaction[]): void {
-    this.#host.pushed(transactions);
-  }
-
-  decided(transaction: DecidedTransaction): void {
-    this.#host.decided(transaction);
   }
 
   close(): void {
@@ -154,7 +133,7 @@ export class StoreStream implements FeedStream {
   begin(registration: Registration, backlog: Backlog): void {
     registration.backlog = backlog;
     this.registrations.set(registration.request.requestId, registration);
-    this.#owing.push(registration);
+    this.#backlogged.push(registration);
     this.flush();
   }
 
@@ -168,7 +147,7 @@ export class StoreStream implements FeedStream {
   }
 
   /** Queues an event after all earlier ones. */
-  tell(event: FeedEvent): void {
+  enqueue(event: FeedEvent): void {
     if (!this.#isClosed) this.#waiting.push(event);
   }
 
@@ -182,22 +161,20 @@ export class StoreStream implements FeedStream {
       if (state === undefined) continue;
       if (state.holder?.startTs !== registration.holder?.startTs) {
         registration.holder = state.holder;
-        this.tell({ kind: 'held-up', requestId, transaction: state.holder });
+        this.enqueue({ kind: 'held-up', requestId, transaction: state.holder });
       }
       if (state.ts <= registration.resolvedTs) continue;
       registration.resolvedTs = state.ts;
-      const requestIds = byTs.get(state.ts);
-      if (requestIds === undefined) byTs.set(state.ts, [requestId]);
-      else requestIds.push(requestId);
+      appendTo(byTs, state.ts, requestId);
     }
-    for (const [ts, requestIds] of byTs) this.tell({ kind: 'resolved', requestIds, ts });
+    for (const [ts, requestIds] of byTs) this.enqueue({ kind: 'resolved', requestIds, ts });
     this.#untakenTimestamps = byTs.size;
   }
 
   /** Sends the queued events and then the error. */
   fail(registration: Registration, error: RegionError): void {
     this.#forget(registration);
-    this.tell({ kind: 'failed', requestId: registration.request.requestId, error });
+    this.enqueue({ kind: 'failed', requestId: registration.request.requestId, error });
     this.flush();
   }
 
@@ -238,7 +215,7 @@ export class StoreStream implements FeedStream {
       },
       (error: unknown) => {
         this.close();
-        this.#follower.lost(error);
+        this.#subscriber.lost(error);
       },
     );
   }
@@ -246,10 +223,10 @@ export class StoreStream implements FeedStream {
   async #flush(): Promise<void> {
     while (!this.#isClosed) {
       const events = this.#waiting.length > 0 ? await this.#nextEvents() : [];
-      if (this.#owing.length > 0) events.push(...(await this.#nextOfBacklog()));
+      if (this.#backlogged.length > 0) events.push(...(await this.#nextOfBacklog()));
       if (this.#isClosed) return;
-      if (events.length > 0) await this.#follower.take(events);
-      if (this.#waiting.length === 0 && this.#owing.length === 0) return;
+      if (events.length > 0) await this.#subscriber.take(events);
+      if (this.#waiting.length === 0 && this.#backlogged.length === 0) return;
       await yieldNow(this.#host.timers);
     }
   }
@@ -285,8 +262,8 @@ export class StoreStream implements FeedStream {
         if (registration.request.withoutIndexes && prewritten.areOfIndexes) continue;
         count += PREWRITE_WEIGHT * prewritten.count;
         const wants = (key: Key): boolean => key !== prewritten.primary && registration.follows(key);
-        const told = await prewritten.changes(this.#host.reader(), wants);
-        if (told.length > 0) events.push({ kind: 'prewritten', requestId, changes: told });
+        const wanted = await prewritten.changes(this.#host.reader(), wants);
+        if (wanted.length > 0) events.push({ kind: 'prewritten', requestId, changes: wanted });
         continue;
       }
       if (registration.large?.isEmpty === false) {
@@ -303,7 +280,7 @@ export class StoreStream implements FeedStream {
       }
       const found = registration.request.withoutIndexes ? write.changesOfRows : write.changes;
       for (const change of found) {
-        if (!registration.wants(change, false) || registration.large?.hasTold(change) === true) continue;
+        if (!registration.wants(change, false) || registration.large?.wasDelivered(change) === true) continue;
         changes.push(change);
         if (change.needsOldValue) unread.push(change);
       }
@@ -322,14 +299,14 @@ export class StoreStream implements FeedStream {
   }
 
   async #nextOfBacklog(): Promise<readonly FeedEvent[]> {
-    const registration = this.#owing.shift();
+    const registration = this.#backlogged.shift();
     const backlog = registration?.backlog;
     if (registration === undefined || backlog === undefined) return [];
     const { requestId } = registration.request;
     const { done, value } = await backlog.next();
     if (registration.backlog !== backlog) return [];
     if (done !== true) {
-      this.#owing.push(registration);
+      this.#backlogged.push(registration);
       const changes = (value as readonly FoundChange[]).filter((change) => registration.wants(change, true));
       const unread = changes.filter(({ needsOldValue }) => needsOldValue);
       if (unread.length > 0) await this.#findOldValues(unread);

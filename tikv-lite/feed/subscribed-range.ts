@@ -28,7 +28,7 @@ export class SubscribedRange {
   /** The region that was last seen there. */
   regionId: RegionId;
   resolvedTs: Ts;
-  readonly told = new DeliveredVersions();
+  readonly delivered = new DeliveredVersions();
   /** The number of attempts since the last successful registration. */
   failures = 0;
   /** Why the last of them failed. */
@@ -52,7 +52,7 @@ export class SubscribedRange {
     if (start === this.range.start && end === this.range.end) return this;
     const own = { start, end };
     const part = new SubscribedRange(own, this.regionId, this.resolvedTs);
-    this.told.copyInto(part.told, (key) => rangeContains(own, key));
+    this.delivered.copyInto(part.delivered, (key) => rangeContains(own, key));
     part.failures = this.failures;
     part.lastFailure = this.lastFailure;
     return part;
@@ -61,7 +61,7 @@ export class SubscribedRange {
   registered(regionId: RegionId, mayRepeat: boolean): void {
     this.regionId = regionId;
     this.#mayRepeat = mayRepeat;
-    this.#known = mayRepeat || this.told.size > 0 ? this.told.names() : undefined;
+    this.#known = mayRepeat || this.delivered.size > 0 ? this.delivered.names() : undefined;
   }
 
   /** Ends deduplication, because Shoal's stores send no duplicates after the initial scan. */
@@ -74,7 +74,7 @@ export class SubscribedRange {
   /** Returns false for a change that was already delivered. */
   takes(change: CommittedChange): boolean {
     if (change.commitTs <= this.resolvedTs || this.#known?.has(versionName(change)) === true) return false;
-    this.told.add(change);
+    this.delivered.add(change);
     if (this.#mayRepeat) this.#known?.add(versionName(change));
     return true;
   }
@@ -90,8 +90,8 @@ export class SubscribedRange {
   resolve(ts: Ts): void {
     if (ts <= this.resolvedTs) return;
     this.resolvedTs = ts;
-    this.told.forget(ts);
-    if (this.#mayRepeat && this.told.size !== this.#known?.size) this.#known = this.told.names();
+    this.delivered.forget(ts);
+    if (this.#mayRepeat && this.delivered.size !== this.#known?.size) this.#known = this.delivered.names();
   }
 }
 
@@ -224,12 +224,8 @@ export class Registered {
       first.regionId,
       first.resolvedTs,
     );
-    for (const { told } of this.parts) told.copyInto(whole.told);
+    for (const { delivered } of this.parts) delivered.copyInto(whole.delivered);
     if (this.pending !== undefined) whole.registered(first.regionId, true);
     this.parts = [whole];
   }
-}
-
-export function areNeighbours(left: KeyRange, right: { readonly start: Key }): boolean {
-  return left.end === right.start;
 }

@@ -9,6 +9,7 @@ import {
   type KeyRange,
   type Logger,
   MAX_TS,
+  messageOf,
   type RegionId,
   recoverWith,
   reportIfBug,
@@ -62,7 +63,7 @@ export interface LedRegion {
 export interface FeedStores {
   /** Returns the regions that overlap the range and have a leader, in key order. */
   regionsIn(range: KeyRange): ValueOrPromise<readonly LedRegion[]>;
-  connect(storeId: StoreId, follower: FeedSubscriber): FeedStream;
+  connect(storeId: StoreId, subscriber: FeedSubscriber): FeedStream;
   /** Versions at or below it may be gone. */
   gcSafePoint(): ValueOrPromise<Ts>;
   /**
@@ -82,7 +83,7 @@ interface Waiter {
 }
 
 /** The new data in a batch of store events. */
-interface Told {
+interface Received {
   readonly changes: readonly CommittedChange[];
   /** Committed large transactions whose buffered changes are due. */
   readonly committed: readonly BufferedChanges[];
@@ -107,7 +108,7 @@ export class Subscription implements FeedSubscription {
   #requests = 0;
   #resolvedTs: Ts;
   /** The greatest commit_ts that was handed over. */
-  #toldTs: Ts;
+  #deliveredTs: Ts;
   #waiters: Waiter[] = [];
   #hurryTimer: TimerHandle | undefined;
   #hurryMs = GATHER_MS;
@@ -125,7 +126,7 @@ export class Subscription implements FeedSubscription {
     this.#stores = stores;
     this.#timers = timers;
     this.#resolvedTs = request.after;
-    this.#toldTs = request.after;
+    this.#deliveredTs = request.after;
     for (const range of request.ranges) {
       const part = new SubscribedRange(range, NO_REGION, request.after);
       this.#unregistered.add(part);
@@ -293,7 +294,7 @@ export class Subscription implements FeedSubscription {
       lost: (error) => {
         if (this.#streams.get(storeId) !== stream) return;
         this.#streams.delete(storeId);
-        const reason = `store ${storeId}: ${error instanceof Error ? error.message : String(error)}`;
+        const reason = `store ${storeId}: ${messageOf(error)}`;
         for (const registered of [...this.#registered.values()])
           if (registered.stream === stream) this.#unregister(registered, reason);
       },
@@ -315,13 +316,13 @@ export class Subscription implements FeedSubscription {
     if (this.#end !== undefined) return undefined;
     if (this.#taking !== undefined) return this.#taking.then(() => this.#take(events));
     try {
-      const told = this.#sort(events);
-      const taken = this.#tellChanges(told);
-      if (!isPromise(taken)) return this.#tellResolved();
+      const received = this.#applyEvents(events);
+      const taken = this.#deliverChanges(received);
+      if (!isPromise(taken)) return this.#deliverResolvedTs();
       this.#taking = taken.then(
         () => {
           this.#taking = undefined;
-          this.#tellResolved();
+          this.#deliverResolvedTs();
         },
         (error: unknown) => this.#fail(error),
       );
@@ -331,7 +332,7 @@ export class Subscription implements FeedSubscription {
     }
   }
 
-  #tellChanges({ changes, committed, written }: Told): ValueOrPromise<void> {
+  #deliverChanges({ changes, committed, written }: Received): ValueOrPromise<void> {
     const taken = changes.length > 0 ? this.#request.listener.changes(changes) : undefined;
     if (committed.length === 0 && written.length === 0) return taken;
     return this.#handOver(committed, isPromise(taken) ? [...written, taken] : written);
@@ -351,7 +352,7 @@ export class Subscription implements FeedSubscription {
   }
 
   /** Updates the registrations from the events, and returns the new data. */
-  #sort(events: readonly FeedEvent[]): Told {
+  #applyEvents(events: readonly FeedEvent[]): Received {
     const changes: CommittedChange[] = [];
     const committed: BufferedChanges[] = [];
     const written: Promise<void>[] = [];
@@ -376,7 +377,7 @@ export class Subscription implements FeedSubscription {
         for (const change of event.changes) {
           if (!registered.takes(change)) continue;
           changes.push(change);
-          if (change.commitTs > this.#toldTs) this.#toldTs = change.commitTs;
+          if (change.commitTs > this.#deliveredTs) this.#deliveredTs = change.commitTs;
         }
       } else if (event.kind === 'rows') this.#takeRows(registered, event.rows, changes);
       else if (event.kind === 'prewritten') {
@@ -430,7 +431,7 @@ export class Subscription implements FeedSubscription {
 
   /** Forwards a commit to all stores, because those without the primary do not know it yet. */
   #spread(transaction: DecidedTransaction): void {
-    if (transaction.commitTs > this.#toldTs) this.#toldTs = transaction.commitTs;
+    if (transaction.commitTs > this.#deliveredTs) this.#deliveredTs = transaction.commitTs;
     if (this.#decided.note(transaction)) for (const stream of this.#streams.values()) stream.decided(transaction);
   }
 
@@ -480,7 +481,7 @@ export class Subscription implements FeedSubscription {
     }
   }
 
-  #tellResolved(): void {
+  #deliverResolvedTs(): void {
     if (this.#end !== undefined) return;
     let least = MAX_TS;
     for (const { resolvedTs } of this.#unregistered) if (resolvedTs < least) least = resolvedTs;
@@ -494,7 +495,7 @@ export class Subscription implements FeedSubscription {
       if (reached.length > 0) this.#waiters = this.#waiters.filter(({ ts }) => ts > least);
       for (const { resolve } of reached) resolve();
     }
-    if (this.#toldTs > this.#resolvedTs || this.#waiters.length > 0) this.#hurryLater();
+    if (this.#deliveredTs > this.#resolvedTs || this.#waiters.length > 0) this.#hurryLater();
   }
 
   // Requests for an early resolved ts.
@@ -505,7 +506,7 @@ export class Subscription implements FeedSubscription {
     this.#hurryTimer = this.#timers.after(this.#hurryMs, () => {
       this.#hurryTimer = undefined;
       this.#hurryMs = Math.min(MAX_RETRY_MS, this.#hurryMs * 2);
-      if (this.#toldTs > this.#resolvedTs || this.#waiters.length > 0) this.#hurry();
+      if (this.#deliveredTs > this.#resolvedTs || this.#waiters.length > 0) this.#hurry();
     });
   }
 

@@ -11,6 +11,7 @@
  */
 
 import {
+  appendTo,
   type KeyRange,
   NO_TS,
   type RegionId,
@@ -248,9 +249,7 @@ class TikvOnlyStream implements FeedStream {
       let ts = downstream.safeTs;
       for (const { startTs } of downstream.locks.values()) if (startTs < ts) ts = startTs;
       if (ts > downstream.resolvedTs) downstream.resolvedTs = ts;
-      const requestIds = byTs.get(downstream.resolvedTs) ?? [];
-      requestIds.push(requestId);
-      byTs.set(downstream.resolvedTs, requestIds);
+      appendTo(byTs, downstream.resolvedTs, requestId);
     }
     return Array.from(byTs, ([ts, requestIds]) => ({ kind: 'resolved', requestIds, ts }));
   }
