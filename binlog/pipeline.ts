@@ -140,7 +140,7 @@ export class Pipeline {
       if (start.hasEnded === true) throw new LogOutrun(files, start, 'it was switched off');
       const databases = await databasesAt(storage, env.timers, files.resumeAfter);
       if (databases === undefined) throw new LogOutrun(files, start, 'the schema at that time was garbage collected');
-      const translator = Translator.open({
+      const translator = new Translator({
         databases: databases.values(),
         sessionKinds: await readSessionKinds(storage.snapshot(await storage.currentTs())),
         settings: files.settings,

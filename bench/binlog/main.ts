@@ -231,7 +231,7 @@ export async function runBinlog(argv: readonly string[]): Promise<number> {
   });
   const database = { id: 1 as DatabaseId, name: 'shop', charset: 'utf8mb4', collation: 'utf8mb4_0900_ai_ci' };
   const databases = [{ info: database, tables: new Map([[table.name, table]]) }];
-  const translator = Translator.open({
+  const translator = new Translator({
     databases,
     settings,
     temporaryFiles,

@@ -5,6 +5,7 @@
  */
 
 import { createHash } from 'node:crypto';
+import { appendTo } from '../../base/index.ts';
 import { type ForeignKeyInfo, storedIds, type TableInfo, textFunction } from '../../engine/index.ts';
 import {
   type CatalogDatabase,
@@ -302,9 +303,7 @@ export class FollowedSchema {
       for (const { info } of this.#tables.values()) {
         for (const foreignKey of info.foreignKeys) {
           const target = `${foreignKey.referencedDatabase}\0${foreignKey.referencedTable}`;
-          const list = this.#references.get(target) ?? [];
-          list.push({ table: info, foreignKey });
-          this.#references.set(target, list);
+          appendTo(this.#references, target, { table: info, foreignKey });
         }
       }
     }

@@ -122,37 +122,26 @@ export class TransactionEvents {
   #loggedZone: string | undefined;
   readonly #out: EventBuffer;
   readonly #pieces: EntryPieces;
-  readonly #metadata: RowMetadata;
-  readonly #origin: Origin;
+  readonly #facts: TransactionFacts;
   #settings: { readonly statement: number; readonly settings: StatementSettings } | undefined;
   #statement: OpenStatement | undefined;
   #event: OpenEvent | undefined;
   readonly #inferred: InferredCascades | undefined;
-  readonly #keepsRowsApart: boolean;
   #breaks: EventBreaks | undefined;
-  readonly #isExact: boolean;
-  readonly #knowsUniqueKeys: boolean;
   /** True if a changed table is transactional in MySQL. */
   #hasTransactions = false;
   #hasRows = false;
   /** The state of the BEGIN event, which is 'open' while its options are not known yet. */
   #begin: 'none' | 'open' | 'done' = 'none';
   #firstPiece: Buffer | undefined;
-  readonly #frameOf: (order: number) => TransactionFrame;
   #frame: TransactionFrame | undefined;
 
   /** `out` must be empty and is used exclusively until `finish`. `frameOf` is called for the first change. */
   constructor(out: EventBuffer, temporaryFiles: TemporaryFiles, facts: TransactionFacts) {
-    const { origin, metadata, isExact, knowsUniqueKeys, hasRecordedCascades, keepsRowsApart, frameOf } = facts;
-    this.#frameOf = frameOf;
-    this.#isExact = isExact;
-    this.#knowsUniqueKeys = knowsUniqueKeys;
-    this.#inferred = hasRecordedCascades ? undefined : new InferredCascades(isExact);
-    this.#keepsRowsApart = keepsRowsApart;
+    this.#facts = facts;
+    this.#inferred = facts.hasRecordedCascades ? undefined : new InferredCascades(facts.isExact);
     this.#out = out;
     this.#pieces = new EntryPieces(temporaryFiles);
-    this.#origin = origin;
-    this.#metadata = metadata;
   }
 
   get isEmpty(): boolean {
@@ -171,13 +160,18 @@ export class TransactionEvents {
     this.#endStatement();
     const frame = this.begin(order);
     this.#loggedZone = (session ?? frame.session).timeZone ?? this.#loggedZone;
-    query(this.#out, this.#origin, { ...(session ?? frame.session), database, text, flags: EVENT_FLAG.suppressUse });
+    query(this.#out, this.#facts.origin, {
+      ...(session ?? frame.session),
+      database,
+      text,
+      flags: EVENT_FLAG.suppressUse,
+    });
   }
 
   /** Adds the CREATE TABLE statement of a transaction that also fills the table. */
   definition(event: QueryEvent): void {
     this.begin(0);
-    query(this.#out, this.#origin, event);
+    query(this.#out, this.#facts.origin, event);
   }
 
   change(order: number, table: FollowedTable, change: StoredChange): void {
@@ -195,7 +189,7 @@ export class TransactionEvents {
       this.#partialRow(table, kind, change, {
         image,
         written: written?.of(table, kind),
-        knowsUniqueKeys: this.#knowsUniqueKeys,
+        knowsUniqueKeys: this.#facts.knowsUniqueKeys,
       });
     if (this.#inferred === undefined) this.#noteCause(table, kind, change);
   }
@@ -204,7 +198,7 @@ export class TransactionEvents {
     { hashScanRisks, rows }: FollowedTable,
     { beforeKey, before, afterKey, after }: StoredChange,
   ): boolean {
-    if (hashScanRisks === undefined || before === undefined || !this.#keepsRowsApart) return false;
+    if (hashScanRisks === undefined || before === undefined || !this.#facts.keepsRowsApart) return false;
     this.#breaks ??= new EventBreaks();
     return this.#breaks.precedes(hashScanRisks, rows.read(beforeKey, before), after && rows.read(afterKey, after));
   }
@@ -255,7 +249,7 @@ export class TransactionEvents {
     const old = before === undefined ? null : table.rows.read(beforeKey, before);
     const next = after === undefined ? null : table.rows.read(afterKey, after);
     const named = imagesOf(table.format, { before: old, after: next }, rules);
-    const images = this.#keepsRowsApart && old === null && named.after.length === 0 ? table.allColumns : named;
+    const images = this.#facts.keepsRowsApart && old === null && named.after.length === 0 ? table.allColumns : named;
     let event = this.#event;
     if (event === undefined || event.table !== table || event.kind !== kind || !hasSameColumns(event.images, images))
       event = this.#openEvent(table, kind, images, change);
@@ -306,12 +300,16 @@ export class TransactionEvents {
     const statement = this.#statement as OpenStatement;
     if (statement.mapped === undefined) {
       statement.mapsAt = out.length;
-      out.repeat(table.map(this.#metadata, this.#knowsUniqueKeys), this.#origin.seconds, this.#origin.serverId);
+      out.repeat(
+        table.map(this.#facts.metadata, this.#facts.knowsUniqueKeys),
+        this.#facts.origin.seconds,
+        this.#facts.origin.serverId,
+      );
       statement.mapsEnd = out.length;
       statement.mapped = table;
     }
     const start = out.length;
-    beginRows(out, this.#origin, kind, table.number, table.format, images, statement.flags);
+    beginRows(out, this.#facts.origin, kind, table.number, table.format, images, statement.flags);
     const undecided = kind === 'delete' && this.#inferred !== undefined ? orphanOf(table, first) : undefined;
     this.#event = { start, kind, table, images, firstRowAt: out.length, undecided };
     if (!isGoingOn) this.#inferred?.causedBy(out, table, kind, first);
@@ -337,7 +335,7 @@ export class TransactionEvents {
       (skipsUniqueKeys === true ? OPTION.relaxedUniqueChecks : 0);
     this.begin(order);
     if (this.#out.length > PIECE_BYTES) this.#passOn();
-    if (text !== undefined) rowsQuery(this.#out, this.#origin, text);
+    if (text !== undefined) rowsQuery(this.#out, this.#facts.origin, text);
     this.#statement = {
       number,
       settings,
@@ -361,7 +359,10 @@ export class TransactionEvents {
     out.flag(event.start + ROWS_FLAGS_AT, ROWS_FLAG.statementEnd);
     for (const { table, kind } of this.#inferred?.rest() ?? []) rootOf(statement, table, kind);
     const { changed } = statement;
-    const reached = reachedTables(changed, { byWays: this.#isExact, mayGo: statement.settings.replaces === true });
+    const reached = reachedTables(changed, {
+      byWays: this.#facts.isExact,
+      mayGo: statement.settings.replaces === true,
+    });
     // A cascade that returns to a table may go on to others, which the paths above do not include.
     for (const table of statement.cascaded ?? [])
       if (!changed.has(table) && !reached.includes(table)) reached.push(table);
@@ -382,11 +383,11 @@ export class TransactionEvents {
   }
 
   #mapsOf(tables: readonly FollowedTable[], isNearForeignKey: boolean): Buffer {
-    const { seconds, serverId } = this.#origin;
+    const { seconds, serverId } = this.#facts.origin;
     const out = new EventBuffer(256 * tables.length);
     for (const table of tables) {
       const at = out.length;
-      out.repeat(table.map(this.#metadata, this.#knowsUniqueKeys), seconds, serverId);
+      out.repeat(table.map(this.#facts.metadata, this.#facts.knowsUniqueKeys), seconds, serverId);
       if (isNearForeignKey) out.flag(at + ROWS_FLAGS_AT, MAP_FLAG.nearForeignKey);
     }
     return out.view;
@@ -395,13 +396,13 @@ export class TransactionEvents {
   /** Writes BEGIN, unless that has already been done. */
   begin(order: number): TransactionFrame {
     if (this.#frame !== undefined) return this.#frame;
-    const frame = this.#frameOf(order);
+    const frame = this.#facts.frameOf(order);
     const { timeZone } = this;
     const isInZone = timeZone === undefined || timeZone === frame.session.timeZone;
     this.#frame = isInZone ? frame : ownFrame({ ...frame.session, timeZone }, frame.branch);
     this.#loggedZone = this.#frame.session.timeZone;
     this.#begin = 'open';
-    this.#out.repeat(this.#frame.first, this.#origin.seconds, this.#origin.serverId);
+    this.#out.repeat(this.#frame.first, this.#facts.origin.seconds, this.#facts.origin.serverId);
     return this.#frame;
   }
 
@@ -449,8 +450,8 @@ export class TransactionEvents {
   /** Writes the commit event and returns the chunks, which the caller then owns. */
   finish(commitTs: Ts): EntryPieces {
     this.#endStatement();
-    const isPlain = this.#isExact && this.#hasRows && !this.#hasTransactions;
-    endTransaction(this.#out, this.#origin, this.begin(0), commitTs, isPlain);
+    const isPlain = this.#facts.isExact && this.#hasRows && !this.#hasTransactions;
+    endTransaction(this.#out, this.#facts.origin, this.begin(0), commitTs, isPlain);
     this.#pieces.add(this.#out.copy());
     this.#out.clear();
     return this.#pieces;

@@ -60,35 +60,22 @@ export function endTransaction(
   commitTs: Ts,
   isPlain: boolean,
 ): void {
-  if (branch === undefined && isPlain) {
+  if (branch !== undefined) {
+    query(out, origin, endingQuery(`XA END ${branchName(branchOf(branch))}`, end as StatusVariables, commitTs));
+    xaPrepare(out, origin, branchOf(branch));
+  } else if (isPlain) {
     const { timeZone: _, ...rest } = session;
-    query(out, origin, {
-      ...rest,
-      database: '',
-      text: 'COMMIT',
-      flags: EVENT_FLAG.suppressUse,
-      changedTables: commitTs,
-    });
-    return;
-  }
-  if (branch === undefined) {
-    xid(out, origin, commitTs);
-    return;
-  }
-  const text = `XA END ${branchName(branchOf(branch))}`;
-  query(out, origin, {
-    ...(end as StatusVariables),
-    database: '',
-    text,
-    flags: EVENT_FLAG.suppressUse,
-    changedTables: commitTs,
-  });
-  xaPrepare(out, origin, branchOf(branch));
+    query(out, origin, endingQuery('COMMIT', rest, commitTs));
+  } else xid(out, origin, commitTs);
 }
 
 /** Returns the XA COMMIT or XA ROLLBACK event of a prepared XA transaction. */
 export function endOfBranch(branch: XaNote, session: StatusVariables, commitTs: Ts): QueryEvent {
   const text = `XA ${branch.isRolledBack === true ? 'ROLLBACK' : 'COMMIT'} ${branchName(branchOf(branch))}`;
+  return endingQuery(text, session, commitTs);
+}
+
+function endingQuery(text: string, session: StatusVariables, commitTs: Ts): QueryEvent {
   return { ...session, database: '', text, flags: EVENT_FLAG.suppressUse, changedTables: commitTs };
 }
 

@@ -39,7 +39,7 @@ import { EventBuffer } from '../format/event-buffer.ts';
 import { type Origin, type QueryEvent, query } from '../format/events.ts';
 import { isOmittedForMariaDb, mariaDbQuery } from '../format/mariadb.ts';
 import type { CommittedTransaction, KeyChange, TransactionItem } from '../merge/committed-transaction.ts';
-import { ddlEvent, noteOf, recordOf, type StatementRecord } from './ddl-event.ts';
+import { type DdlEvent, type DdlEventOptions, ddlEvent, noteOf, recordOf, type StatementRecord } from './ddl-event.ts';
 import { EntryPieces } from './entry-pieces.ts';
 import { FILLING_ORDER, filledTable, writeRows } from './filled-table.ts';
 import { type DefinitionChange, definitionChange, FollowedSchema, type FollowedTable } from './followed-schema.ts';
@@ -78,34 +78,24 @@ export interface LogForm extends Pick<SideLog, 'part'> {
 }
 
 /** The number of items between two checks for whether to yield. */
-const ITEMS_PER_LOOK = 256;
+const ITEMS_PER_YIELD_CHECK = 256;
 
 type Note<Kind> = Extract<BinlogNote, { readonly kind: Kind }>;
 
 export class Translator {
-  readonly #schema: FollowedSchema;
-  readonly #sessions: SessionFrames;
-  readonly #temporaryFiles: TemporaryFiles;
+  readonly #parts: ReadingParts;
   readonly #storage: Pick<Storage, 'snapshot' | 'garbage'>;
   readonly #task: Task;
-  readonly #form: LogForm | undefined;
   #settings: BinlogSettings;
-  /** The buffer is reused for one transaction at a time. */
-  readonly #out = new EventBuffer();
 
-  private constructor(options: TranslatorOptions) {
+  constructor(options: TranslatorOptions) {
     const { databases, sessionKinds = [], settings, temporaryFiles, storage, task, form } = options;
-    this.#form = form;
-    this.#schema = new FollowedSchema(databases, form?.isForMariaDb);
-    this.#sessions = new SessionFrames(sessionKinds, form?.isForMariaDb === true);
+    const schema = new FollowedSchema(databases, form?.isForMariaDb);
+    const sessions = new SessionFrames(sessionKinds, form?.isForMariaDb === true);
+    this.#parts = { schema, sessions, out: new EventBuffer(), temporaryFiles, form };
     this.#settings = settings;
-    this.#temporaryFiles = temporaryFiles;
     this.#storage = storage;
     this.#task = task;
-  }
-
-  static open(options: TranslatorOptions): Translator {
-    return new Translator(options);
   }
 
   /**
@@ -113,29 +103,20 @@ export class Translator {
    * caller closes it.
    */
   translate(transaction: CommittedTransaction): ValueOrPromise<Translation> {
-    return this.#read(
-      new Reading(transaction, {
-        schema: this.#schema,
-        sessions: this.#sessions,
-        out: this.#out,
-        temporaryFiles: this.#temporaryFiles,
-        settings: this.#settings,
-        form: this.#form,
-      }),
-    );
+    return this.#read(new Reading(transaction, this.#parts, this.#settings));
   }
 
   #read(reading: Reading): ValueOrPromise<Translation> {
     for (;;) {
       const items = reading.transaction.next();
-      if (items instanceof Promise) return items.then((arrived) => this.#goOn(reading, arrived));
+      if (items instanceof Promise) return items.then((arrived) => this.#resume(reading, arrived));
       if (items.length === 0) return this.#finish(reading);
       const pause = this.#take(reading, items, 0);
       if (pause !== undefined) return pause.then(() => this.#read(reading));
     }
   }
 
-  async #goOn(reading: Reading, items: readonly TransactionItem[]): Promise<Translation> {
+  async #resume(reading: Reading, items: readonly TransactionItem[]): Promise<Translation> {
     if (items.length === 0) return this.#finish(reading);
     await this.#take(reading, items, 0);
     return this.#read(reading);
@@ -143,10 +124,11 @@ export class Translator {
 
   /** Processes the items from `first` on. Returns a promise if it had to wait or yield. */
   #take(reading: Reading, items: readonly TransactionItem[], first: number): Promise<void> | undefined {
-    for (let at = first; at < items.length; at += ITEMS_PER_LOOK) {
-      const next = at + ITEMS_PER_LOOK;
+    for (let at = first; at < items.length; at += ITEMS_PER_YIELD_CHECK) {
+      const next = at + ITEMS_PER_YIELD_CHECK;
       reading.take(items, at, Math.min(next, items.length));
-      const pause = reading.whenWritten() ?? (items.length > ITEMS_PER_LOOK ? this.#task.yieldIfDue() : undefined);
+      const pause =
+        reading.whenWritten() ?? (items.length > ITEMS_PER_YIELD_CHECK ? this.#task.yieldIfDue() : undefined);
       if (pause !== undefined) return pause.then(() => this.#take(reading, items, next));
     }
     return undefined;
@@ -156,16 +138,16 @@ export class Translator {
     const { definitions, settings, rotates, start } = reading;
     this.#settings = settings;
     if (definitions.length > 0) {
-      this.#schema.apply(definitions);
+      this.#parts.schema.apply(definitions);
       const source = { storage: this.#storage, task: this.#task, commitTs: reading.transaction.commitTs };
       if (reading.steps.length > 0) {
         const later = recoveryEntries(reading.steps, reading.entryBuilder(), source);
         return { entries: [], later, isLogged: true, settings, rotates, start };
       }
-      const isRead = reading.isHidden || reading.hasToldRows;
+      const isRead = reading.isHidden || reading.hasOwnRows;
       const filled = isRead
         ? undefined
-        : (reading.refilledTable() ?? filledTable(definitions, this.#schema, reading.job));
+        : (reading.refilledTable() ?? filledTable(definitions, this.#parts.schema, reading.job));
       if (filled !== undefined && reading.beginFilling() && reading.has(filled)) {
         const written = writeRows(reading.events, filled, source);
         return written.then(() => ({ entries: reading.finish(), isLogged: true, settings, rotates, start }));
@@ -180,9 +162,9 @@ export class Translator {
 interface ReadingParts {
   readonly schema: FollowedSchema;
   readonly sessions: SessionFrames;
+  /** The buffer is reused for one transaction at a time. */
   readonly out: EventBuffer;
   readonly temporaryFiles: TemporaryFiles;
-  readonly settings: BinlogSettings;
   readonly form: LogForm | undefined;
 }
 
@@ -203,7 +185,7 @@ class Reading {
   #following: BatchedTransaction[] = [];
   #session: StatusVariables | undefined;
   #branch: XaNote | undefined;
-  #hasToldJob = false;
+  #hasLoggedJob = false;
   /** The order of the last change of the latest cascade. */
   #cascadeEnd = -1;
   #timeZone: string | undefined;
@@ -216,7 +198,7 @@ class Reading {
   /** True if the transaction changed tables that belong to another stream. */
   hasOtherRows = false;
   /** True if the transaction contains the rows of a table that it creates. */
-  hasToldRows = false;
+  hasOwnRows = false;
   /** A statement that is logged as text and has no DDL job, such as account management. */
   #statement: Note<'query'> | undefined;
   #table: FollowedTable | undefined;
@@ -225,11 +207,11 @@ class Reading {
   /** A delete or insert that may be one half of an update that changed the row's key. */
   #half: KeyChange | undefined;
 
-  constructor(transaction: CommittedTransaction, parts: ReadingParts) {
+  constructor(transaction: CommittedTransaction, parts: ReadingParts, settings: BinlogSettings) {
     this.transaction = transaction;
     this.#parts = parts;
-    this.settings = parts.settings;
-    this.#format = parts.settings.eventFormat ?? 1;
+    this.settings = settings;
+    this.#format = settings.eventFormat ?? 1;
     parts.schema.useFormat(this.#format);
   }
 
@@ -365,7 +347,7 @@ class Reading {
     });
     if (!isNew || this.#format < WRITES_FORMAT) return undefined;
     this.#parts.schema.apply(this.definitions);
-    this.hasToldRows = true;
+    this.hasOwnRows = true;
     return this.beginFilling() ? this.#parts.schema.table(id) : undefined;
   }
 
@@ -484,34 +466,36 @@ class Reading {
   #last(): LogEntry | undefined {
     const { commitTs } = this.transaction;
     const { job } = this;
-    if (this.#loggedForm(job) !== undefined && !this.#hasToldJob) this.beginFilling();
-    if (job !== undefined && !this.#hasToldJob) {
+    if (this.#loggedForm(job) !== undefined && !this.#hasLoggedJob) this.beginFilling();
+    if (job !== undefined && !this.#hasLoggedJob) {
       this.#about ??= noteOf(job);
-      const { event, renaming } = ddlEvent(job, commitTs, this.#parts.schema, {
-        eventFormat: this.#format,
-        hasChanged: true,
-        // A replicated statement keeps its text, so it needs the time zone wherever its normalized form might.
-        usesClock: this.#format >= ZONE_FORMAT && job.logged !== undefined,
-      });
-      if (renaming !== undefined) this.#parts.schema.rename(renaming.from, renaming.to);
-      const formed = this.#formed(event);
+      // A replicated statement keeps its text, so it needs the time zone wherever its normalized form might.
+      const usesClock = this.#format >= ZONE_FORMAT && job.logged !== undefined;
+      const formed = this.#changeEvent(job, { usesClock });
       if (!this.isHidden && formed !== undefined) return this.#statementEntry(formed, job);
     }
     const statement = this.#statement;
     const events = this.#events;
     if (!this.isHidden && statement !== undefined && (events === undefined || events.isEmpty)) {
       const record = recordOf(statement);
-      const event = this.#formed(
-        ddlEvent(record, commitTs, this.#parts.schema, {
-          eventFormat: this.#format,
-          hasChanged: false,
-        }).event,
-      );
+      const event = this.#formed(this.#ddlEvent(record, { hasChanged: false }).event);
       if (event !== undefined) return this.#statementEntry(event, record);
     }
     if (this.#about?.gtid !== undefined && !this.isHidden && this.#done.length === 0) this.events.begin(0);
     if (this.#events === undefined || this.#events.isEmpty) return undefined;
-    return this.#entry(this.#events.finish(commitTs), this.#hasToldJob);
+    return this.#entry(this.#events.finish(commitTs), this.#hasLoggedJob);
+  }
+
+  #ddlEvent(record: StatementRecord, options?: Partial<DdlEventOptions>): DdlEvent {
+    const eventOptions = { eventFormat: this.#format, hasChanged: true, ...options };
+    return ddlEvent(record, this.transaction.commitTs, this.#parts.schema, eventOptions);
+  }
+
+  /** Returns the event of a schema change. If the change renames its table, later rows get the new name. */
+  #changeEvent(record: StatementRecord, options: Partial<DdlEventOptions>): QueryEvent | undefined {
+    const { event, renaming } = this.#ddlEvent(record, options);
+    if (renaming !== undefined) this.#parts.schema.rename(renaming.from, renaming.to);
+    return this.#formed(event);
   }
 
   /** Adapts an event for MariaDB if necessary. Returns undefined if it must be omitted. */
@@ -524,13 +508,8 @@ class Reading {
   #endOfBranch(): LogEntry | undefined {
     const branch = this.#branch;
     if (!this.#isExact() || branch === undefined || branch.isOnePhase) return undefined;
-    const { out, temporaryFiles } = this.#parts;
-    const { commitTs } = this.transaction;
-    query(out, this.#origin(), endOfBranch(branch, this.#parts.sessions.partsOf(branch.settings), commitTs));
-    const pieces = new EntryPieces(temporaryFiles);
-    pieces.add(out.copy());
-    out.clear();
-    return { ...this.#entry(pieces, true), gtid: gtidOf(branch.endedAs) };
+    const event = endOfBranch(branch, this.#parts.sessions.partsOf(branch.settings), this.transaction.commitTs);
+    return { ...this.#statementEntry(event), gtid: gtidOf(branch.endedAs) };
   }
 
   /** Logs the DDL that precedes the rows of a bulk-filled table. Returns false if the transaction is not logged. */
@@ -539,7 +518,7 @@ class Reading {
     if (job === undefined) return true;
     this.#about ??= noteOf(job);
     if (this.isHidden) return false;
-    if (this.#hasToldJob) return true;
+    if (this.#hasLoggedJob) return true;
     const logged = this.#loggedForm(job);
     const table = this.#parts.schema.tableNamed(job.database, job.table);
     // A replica computes the generated columns of the rows, and sql_mode affects their values.
@@ -555,7 +534,7 @@ class Reading {
     }
     if (logged === undefined) this.#define(job);
     else this.#addStatements(job, logged);
-    this.#hasToldJob = true;
+    this.#hasLoggedJob = true;
     return true;
   }
 
@@ -587,10 +566,7 @@ class Reading {
     };
     for (const text of statements) {
       const record = { ...job, query: text, session };
-      const telling = { eventFormat: this.#format, hasChanged: true, usesClock, invoker };
-      const { event, renaming } = ddlEvent(record, this.transaction.commitTs, this.#parts.schema, telling);
-      if (renaming !== undefined) this.#parts.schema.rename(renaming.from, renaming.to);
-      const formed = this.#formed(event);
+      const formed = this.#changeEvent(record, { usesClock, invoker });
       if (formed !== undefined) this.#done.push(this.#statementEntry(formed, record));
     }
     if (hasRows === true) this.events.set(FILLING_ORDER, { skipsForeignKeys: true });
@@ -604,8 +580,7 @@ class Reading {
       statement: ({ text, database, table = '', variables, connectionId }) => {
         const session = { ...variables, database, timestamp: physicalMsOf(commitTs) / 1000 };
         const record = { query: text, session, connectionId, database, table };
-        const telling = { eventFormat: this.#format, hasChanged: true };
-        const event = this.#formed(ddlEvent(record, commitTs, schema, telling).event);
+        const event = this.#formed(this.#ddlEvent(record).event);
         return event && this.#statementEntry(event, record);
       },
       table: (id) => {
@@ -621,13 +596,7 @@ class Reading {
   #define(job: StatementRecord): void {
     const { time_zone: _, ...settings } = job.session;
     this.#session = this.#parts.sessions.partsOf(settings);
-    const event = this.#formed(
-      ddlEvent(job, this.transaction.commitTs, this.#parts.schema, {
-        eventFormat: this.#format,
-        hasChanged: true,
-        hasRows: true,
-      }).event,
-    );
+    const event = this.#formed(this.#ddlEvent(job, { hasRows: true }).event);
     // MySQL includes this variable in BEGIN too.
     if (event?.timestampsAreNullable === true) this.#session = { ...this.#session, timestampsAreNullable: true };
     if (event !== undefined) this.events.definition(event);
@@ -643,9 +612,9 @@ class Reading {
     return undefined;
   }
 
-  /** Returns the entry of a statement. Its event has the session's `timestamp`. */
-  #statementEntry(event: Parameters<typeof query>[2], { session }: StatementRecord): LogEntry {
-    const seconds = Math.floor(Number(session['timestamp'] ?? this.#origin().seconds));
+  /** Returns the entry of a statement. Its event has the `timestamp` of the record's session, or else the commit time. */
+  #statementEntry(event: QueryEvent, record?: StatementRecord): LogEntry {
+    const seconds = Math.floor(Number(record?.session['timestamp'] ?? this.#origin().seconds));
     query(this.#parts.out, { ...this.#origin(), seconds }, event);
     const pieces = new EntryPieces(this.#parts.temporaryFiles);
     pieces.add(this.#parts.out.copy());

@@ -44,7 +44,7 @@ after(async () => {
 
 /** Opens a translator on the current schema, as a new node would. */
 function openTranslator(): Translator {
-  return Translator.open({
+  return new Translator({
     databases: server.catalog.snapshot().databases.values(),
     settings: { serverId: 7, serverVersion: '8.0.44', maxFileBytes: 1 << 30, rowMetadata: 'full' },
     temporaryFiles,
