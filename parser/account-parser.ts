@@ -7,6 +7,8 @@ import type {
   GrantPrivileges,
   Privilege,
   PrivilegeLevel,
+  RevokePrivileges,
+  RevokeRoles,
   RoleSelection,
   RoleStatement,
   SetDefaultRole,
@@ -20,9 +22,8 @@ import { DdlParser } from './ddl-parser.ts';
 import type { Keyword } from './keywords.ts';
 import { variableName } from './literal-text.ts';
 import { decodeSource, sourceBytes } from './source.ts';
+import type { Mutable } from './token-reader.ts';
 import { TOKEN } from './tokens.ts';
-
-type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
 const RESOURCES = [
   'MAX_QUERIES_PER_HOUR',
@@ -180,16 +181,15 @@ export abstract class AccountParser extends DdlParser {
   }
 
   #userOptions(): UserOptions {
+    const password: string[] = [];
     const options: Mutable<UserOptions> = {
       require: undefined,
       resources: [],
-      password: [],
+      password,
       locked: undefined,
       comment: undefined,
       attribute: undefined,
     };
-    const password: string[] = [];
-    options.password = password;
     for (;;) {
       if (this.accept('REQUIRE')) options.require = this.#require();
       else if (this.accept('WITH')) options.resources = this.#resources();
@@ -208,8 +208,8 @@ export abstract class AccountParser extends DdlParser {
   }
 
   #require(): UserOptions['require'] {
-    const word = this.acceptOneOf('NONE', 'SSL', 'X509');
-    if (word !== undefined) return ({ NONE: 'none', SSL: 'ssl', X509: 'x509' } as const)[word];
+    const word = this.acceptKeyword('NONE', 'SSL', 'X509');
+    if (word !== undefined) return word;
     const items: { readonly name: string; readonly value: string }[] = [];
     do {
       const name = this.expectOneOf('CIPHER', 'ISSUER', 'SUBJECT').toLowerCase();
@@ -253,11 +253,7 @@ export abstract class AccountParser extends DdlParser {
 
   /** Parses the rest of RENAME USER. */
   protected renameUser(start: number): UtilityStatement {
-    const renames = this.commaList(() => {
-      const from = this.accountName();
-      this.expect('TO');
-      return { from, to: this.accountName() };
-    });
+    const renames = this.commaList(() => this.renaming(() => this.accountName()));
     return { kind: 'rename-user', renames, start, end: this.end };
   }
 
@@ -364,36 +360,27 @@ export abstract class AccountParser extends DdlParser {
     this.expect('REVOKE');
     const ifExists = this.ifExists();
     if (this.accept('PROXY')) return this.#proxy(start, 'revoke-proxy');
-    const isEverything = this.isAny('ALL') && !this.#hasOn();
-    if (isEverything) {
-      this.expect('ALL');
-      this.accept('PRIVILEGES');
-      this.expect(',', 'GRANT', 'OPTION', 'FROM');
-      const from = this.accountNames();
-      const ignoreUnknownUser = this.acceptAll('IGNORE', 'UNKNOWN', 'USER');
-      return { kind: 'revoke', ifExists, privileges: [], on: undefined, from, ignoreUnknownUser, start, end: this.end };
-    }
-    if (!this.#hasOn()) {
-      const roles = this.accountNames();
-      this.expect('FROM');
-      const from = this.accountNames();
-      const ignoreUnknownUser = this.acceptAll('IGNORE', 'UNKNOWN', 'USER');
-      return { kind: 'revoke-roles', ifExists, roles, from, ignoreUnknownUser, start, end: this.end };
-    }
-    const privileges = this.#privileges();
-    this.expect('ON');
-    const on = this.#privilegeLevel();
+    const revoked = this.#revoked();
     this.expect('FROM');
     const from = this.accountNames();
     const ignoreUnknownUser = this.acceptAll('IGNORE', 'UNKNOWN', 'USER');
-    return { kind: 'revoke', ifExists, privileges, on, from, ignoreUnknownUser, start, end: this.end };
+    return { ...revoked, ifExists, from, ignoreUnknownUser, start, end: this.end };
+  }
+
+  #revoked(): Pick<RevokePrivileges, 'kind' | 'privileges' | 'on'> | Pick<RevokeRoles, 'kind' | 'roles'> {
+    if (this.#hasOn()) {
+      const privileges = this.#privileges();
+      this.expect('ON');
+      return { kind: 'revoke', privileges, on: this.#privilegeLevel() };
+    }
+    if (!this.accept('ALL')) return { kind: 'revoke-roles', roles: this.accountNames() };
+    this.accept('PRIVILEGES');
+    this.expect(',', 'GRANT', 'OPTION');
+    return { kind: 'revoke', privileges: [], on: undefined };
   }
 
   #privileges(): Privilege[] {
-    if (this.is('ALL')) {
-      this.index++;
-      return [{ name: this.accept('PRIVILEGES') ? 'ALL PRIVILEGES' : 'ALL', columns: [] }];
-    }
+    if (this.accept('ALL')) return [{ name: this.accept('PRIVILEGES') ? 'ALL PRIVILEGES' : 'ALL', columns: [] }];
     return this.commaList(() =>
       this.clause(this.index, { name: this.#privilegeName(), columns: this.optionalIdentifiersInParentheses() }),
     );
@@ -405,14 +392,12 @@ export abstract class AccountParser extends DdlParser {
   }
 
   #privilegeLevel(): PrivilegeLevel {
-    const objects = { TABLE: 'table', FUNCTION: 'function', PROCEDURE: 'procedure', LIBRARY: 'library' } as const;
     const isName = this.peekIs(1, '.') || this.peekIs(1, 'TO') || this.peekIs(1, 'FROM');
-    const word = isName ? undefined : this.acceptOneOf('TABLE', 'FUNCTION', 'PROCEDURE', 'LIBRARY');
-    const object = word === undefined ? undefined : objects[word];
+    const object = isName ? undefined : this.acceptKeyword('TABLE', 'FUNCTION', 'PROCEDURE', 'LIBRARY');
     const from = this.index;
     const first = this.#nameOrStar();
     const level = this.accept('.')
-      ? { object, schema: first, name: this.accept('*') ? '*' : this.identifier().name }
+      ? { object, schema: first, name: this.#nameOrStar() }
       : { object, schema: undefined, name: first };
     this.clause(from, 'granted-object');
     return level;

@@ -2,7 +2,7 @@
 
 import { assert } from '../base/index.ts';
 import type { Identifier, TableName } from './ast.ts';
-import type { AlterTable, AlterTableAction, ColumnPosition, IndexOptions, PartitionNames } from './ast-ddl.ts';
+import type { AlterTable, AlterTableAction, ColumnPosition, PartitionNames } from './ast-ddl.ts';
 import type { AnalyzeTable, TableMaintenance } from './ast-utility.ts';
 import { DefinitionParser } from './definition-parser.ts';
 
@@ -63,35 +63,21 @@ export class AlterTableParser extends DefinitionParser {
   #element(actions: AlterTableAction[]): void {
     if (this.#modifier()) return;
     const from = this.index;
-    const count = actions.length;
-    this.#actions(actions);
-    if (actions.length === count + 1) this.clause(from, actions[count]);
+    const parsed = this.#actions();
+    if (parsed.length === 1) this.clause(from, parsed[0]);
+    for (const action of parsed) actions.push(action);
   }
 
   /** Parses one action, or several for ADD with a parenthesised list. */
-  #actions(actions: AlterTableAction[]): void {
-    switch (this.symbol) {
-      case 'ADD':
-        this.index++;
-        this.#add(actions);
-        return;
-      case 'DROP':
-        this.index++;
-        actions.push(this.#drop());
-        return;
-      case 'PARTITION':
-        if (!this.peekIs(1, 'BY')) {
-          this.index++;
-          actions.push({ kind: 'partition-placement', partition: this.identifier(), policy: this.placementPolicy() });
-          return;
-        }
-        actions.push({ kind: 'partition-by', partitioning: this.partitioning() });
-        return;
-      default: {
-        const options = this.tableOptions();
-        actions.push(options.length > 0 ? { kind: 'options', options } : this.#change());
-      }
-    }
+  #actions(): AlterTableAction[] {
+    if (this.accept('ADD')) return this.#add();
+    if (this.accept('DROP')) return [this.#drop()];
+    if (this.is('PARTITION') && this.peekIs(1, 'BY'))
+      return [{ kind: 'partition-by', partitioning: this.partitioning() }];
+    if (this.accept('PARTITION'))
+      return [{ kind: 'partition-placement', partition: this.identifier(), policy: this.placementPolicy() }];
+    const options = this.tableOptions();
+    return [options.length > 0 ? { kind: 'options', options } : this.#change()];
   }
 
   /** Parses ALGORITHM= and LOCK=. Returns whether there was one. */
@@ -107,13 +93,10 @@ export class AlterTableParser extends DefinitionParser {
     let lock: AlterTable['lock'];
     for (;;) {
       const from = this.index;
-      if (this.accept('ALGORITHM')) {
-        this.accept('=');
+      if (this.acceptOption('ALGORITHM')) {
         algorithm = this.#choice(ALGORITHMS);
         this.clause(from, 'algorithm');
-      } else if (this.is('LOCK')) {
-        this.index++;
-        this.accept('=');
+      } else if (this.acceptOption('LOCK')) {
         lock = this.#choice(LOCKS);
         this.clause(from, 'lock');
       } else return { algorithm, lock };
@@ -122,7 +105,7 @@ export class AlterTableParser extends DefinitionParser {
 
   /** Parses one of `choices`. The word need not be a keyword. */
   #choice<T extends string>(choices: { readonly [word: string]: T }): T {
-    const word = this.source.slice(this.start, this.tokens.ends[this.index]!).toUpperCase();
+    const word = this.tokenText.toUpperCase();
     const choice = choices[word];
     if (choice === undefined) throw this.unexpected();
     this.index++;
@@ -131,33 +114,19 @@ export class AlterTableParser extends DefinitionParser {
 
   /* ------------------------------------------------------------------ ADD and DROP */
 
-  #add(actions: AlterTableAction[]): void {
-    if (this.is('PARTITION')) {
-      actions.push(this.#addPartition());
-      return;
-    }
-    if (this.isConstraint) {
-      actions.push({ kind: 'add-constraint', constraint: this.constraint() });
-      return;
-    }
-    if (this.is('STATS_EXTENDED')) {
-      actions.push(this.#asWritten());
-      return;
-    }
+  #add(): AlterTableAction[] {
+    if (this.is('PARTITION')) return [this.#addPartition()];
+    if (this.isConstraint) return [{ kind: 'add-constraint', constraint: this.constraint() }];
+    if (this.is('STATS_EXTENDED')) return [this.#asWritten()];
     this.accept('COLUMN');
     const ifNotExists = this.condition('not-exists');
-    if (!this.accept('(')) {
-      const column = this.columnDefinition();
-      actions.push({ kind: 'add-column', ifNotExists, column, position: this.#position() });
-      return;
-    }
-    do {
-      const from = this.index;
-      if (this.isConstraint) actions.push({ kind: 'add-constraint', constraint: this.constraint() });
-      else actions.push({ kind: 'add-column', ifNotExists, column: this.columnDefinition(), position: undefined });
-      this.clause(from, actions.at(-1));
-    } while (this.accept(','));
-    this.expect(')');
+    if (!this.is('('))
+      return [{ kind: 'add-column', ifNotExists, column: this.columnDefinition(), position: this.#position() }];
+    const element = (): AlterTableAction =>
+      this.isConstraint
+        ? { kind: 'add-constraint', constraint: this.constraint() }
+        : { kind: 'add-column', ifNotExists, column: this.columnDefinition(), position: undefined };
+    return this.listInParentheses(() => this.clause(this.index, element()));
   }
 
   #addPartition(): AlterTableAction {
@@ -257,16 +226,8 @@ export class AlterTableParser extends DefinitionParser {
   }
 
   #rename(): AlterTableAction {
-    if (this.accept('COLUMN')) {
-      const from = this.identifier();
-      this.expect('TO');
-      return { kind: 'rename-column', from, to: this.identifier() };
-    }
-    if (this.acceptOneOf('INDEX', 'KEY') !== undefined) {
-      const from = this.indexName();
-      this.expect('TO');
-      return { kind: 'rename-index', from, to: this.indexName() };
-    }
+    if (this.accept('COLUMN')) return { kind: 'rename-column', ...this.renaming(() => this.identifier()) };
+    if (this.acceptOneOf('INDEX', 'KEY')) return { kind: 'rename-index', ...this.renaming(() => this.indexName()) };
     if (this.acceptOneOf('TO', 'AS') === undefined) this.accept('=');
     return { kind: 'rename-table', to: this.tableName() };
   }
@@ -311,30 +272,15 @@ export class AlterTableParser extends DefinitionParser {
     if (this.acceptAll('WITHOUT', 'VALIDATION')) return { kind: 'validation', enabled: false };
     if (this.acceptAll('REMOVE', 'PARTITIONING')) return { kind: 'remove-partitioning' };
     if (this.acceptAll('REMOVE', 'TTL')) return { kind: 'remove-ttl' };
-    switch (this.symbol) {
-      case 'FORCE':
-        this.index++;
-        return { kind: 'force' };
-      case 'SECONDARY_LOAD':
-        this.index++;
-        return { kind: 'secondary-load' };
-      case 'SECONDARY_UNLOAD':
-        this.index++;
-        return { kind: 'secondary-unload' };
-      case 'DISCARD':
-      case 'IMPORT': {
-        const kind = this.symbol === 'DISCARD' ? 'discard-tablespace' : 'import-tablespace';
-        this.index++;
-        const partitions = this.accept('PARTITION') ? this.#partitionNames() : undefined;
-        this.expect('TABLESPACE');
-        return { kind, partitions };
-      }
-      case 'CACHE':
-      case 'NOCACHE':
-        return this.#asWritten();
-      default:
-        return undefined;
-    }
+    if (this.accept('FORCE')) return { kind: 'force' };
+    if (this.accept('SECONDARY_LOAD')) return { kind: 'secondary-load' };
+    if (this.accept('SECONDARY_UNLOAD')) return { kind: 'secondary-unload' };
+    if (this.isAny('CACHE', 'NOCACHE')) return this.#asWritten();
+    const verb = this.acceptKeyword('DISCARD', 'IMPORT');
+    if (verb === undefined) return undefined;
+    const partitions = this.accept('PARTITION') ? this.#partitionNames() : undefined;
+    this.expect('TABLESPACE');
+    return { kind: `${verb}-tablespace`, partitions };
   }
 
   #asWritten(): AlterTableAction {
@@ -346,7 +292,7 @@ export class AlterTableParser extends DefinitionParser {
   /* ------------------------------------------------------------------ partitions */
 
   #partitionAction(): AlterTableAction {
-    const word = this.expectOneOf(
+    const word = this.expectKeyword(
       'TRUNCATE',
       'COALESCE',
       'REORGANIZE',
@@ -360,25 +306,18 @@ export class AlterTableParser extends DefinitionParser {
     this.expect('PARTITION');
     this.acceptOneOf('NO_WRITE_TO_BINLOG', 'LOCAL');
     switch (word) {
-      case 'TRUNCATE':
+      case 'truncate':
         return { kind: 'truncate-partition', partitions: this.#partitionNames() };
-      case 'COALESCE':
+      case 'coalesce':
         return { kind: 'coalesce-partition', count: this.integer() };
-      case 'REORGANIZE':
+      case 'reorganize':
         return this.#reorganize();
-      case 'EXCHANGE':
+      case 'exchange':
         return this.#exchange();
       default: {
-        const operations = {
-          ANALYZE: 'analyze',
-          CHECK: 'check',
-          OPTIMIZE: 'optimize',
-          REBUILD: 'rebuild',
-          REPAIR: 'repair',
-        } as const;
         const partitions = this.#partitionNames();
         while (this.acceptOneOf('QUICK', 'FAST', 'MEDIUM', 'EXTENDED', 'CHANGED', 'USE_FRM') !== undefined);
-        return { kind: 'maintain-partition', operation: operations[word], partitions };
+        return { kind: 'maintain-partition', operation: word, partitions };
       }
     }
   }
@@ -400,11 +339,5 @@ export class AlterTableParser extends DefinitionParser {
     const word = this.acceptOneOf('WITH', 'WITHOUT');
     if (word !== undefined) this.expect('VALIDATION');
     return { kind: 'exchange-partition', partition, table, validation: word !== 'WITHOUT' };
-  }
-
-  /** Parses an optional index type, such as USING BTREE, before the key parts. */
-  protected indexUsing(): IndexOptions['using'] {
-    if (this.acceptOneOf('USING', 'TYPE') === undefined) return undefined;
-    return ({ BTREE: 'btree', HASH: 'hash', RTREE: 'rtree' } as const)[this.expectOneOf('BTREE', 'HASH', 'RTREE')];
   }
 }

@@ -106,14 +106,11 @@ export type KeyPart =
 
 export interface IndexOptions {
   readonly using: 'btree' | 'hash' | 'rtree' | undefined;
-  readonly keyBlockSize: number | undefined;
   readonly comment: string | undefined;
   readonly parser: string | undefined;
   readonly visible: boolean | undefined;
   readonly clustered: boolean | undefined;
   readonly global: boolean | undefined;
-  readonly engineAttribute: string | undefined;
-  readonly secondaryEngineAttribute: string | undefined;
 }
 
 export type TableConstraint =
@@ -459,9 +456,5 @@ export interface DropProgram extends Span {
 export interface SequenceStatement extends Span {
   readonly kind: 'sequence';
   readonly action: 'create' | 'alter' | 'drop';
-  readonly ifNotExists: boolean;
-  readonly ifExists: boolean;
   readonly names: readonly TableName[];
-  /** START WITH, INCREMENT BY, MINVALUE … in source order, names in lower case. */
-  readonly options: readonly { readonly name: string; readonly value: number | bigint | undefined }[];
 }

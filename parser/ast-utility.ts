@@ -254,12 +254,7 @@ export type ShowTarget =
       readonly channel: string | undefined;
     }
   | { readonly kind: 'procedure code' | 'function code'; readonly name: TableName }
-  | {
-      readonly kind: 'profile';
-      readonly types: readonly string[];
-      readonly query: number | undefined;
-      readonly limit: ShowLimit | undefined;
-    }
+  | { readonly kind: 'profile'; readonly limit: ShowLimit | undefined }
   /** SHOW TABLE t [PARTITION (…)] [INDEX i] REGIONS (TiDB). */
   | {
       readonly kind: 'table regions';

@@ -6,7 +6,7 @@
 import type { BindingStatement } from './ast-utility.ts';
 import { ResourceParser } from './resource-parser.ts';
 
-const BINDABLE_STARTS = ['SELECT', 'WITH', '(', 'INSERT', 'REPLACE', 'UPDATE', 'DELETE'] as const;
+export const BINDABLE_STARTS = ['SELECT', 'WITH', '(', 'INSERT', 'REPLACE', 'UPDATE', 'DELETE'] as const;
 
 export abstract class BindingParser extends ResourceParser {
   /** Parses the rest of CREATE BINDING or DROP BINDING. Returns undefined for any other statement. */

@@ -26,9 +26,9 @@ import type { EventDefinition, ProgramDefinition, RoutineCharacteristics } from 
 import type { AnalyzeTable, TableMaintenance } from './ast-utility.ts';
 import { isFunctionKeyword } from './function-names.ts';
 import type { DefinitionStatement } from './statement.ts';
+import type { Mutable } from './token-reader.ts';
 
 type ProgramType = CreateProgram['type'];
-const PROGRAM_TYPES = { PROCEDURE: 'procedure', FUNCTION: 'function', TRIGGER: 'trigger', EVENT: 'event' } as const;
 
 /** The clauses between CREATE and the object type. */
 interface CreatePrefix {
@@ -76,7 +76,7 @@ export abstract class DdlParser extends AlterTableParser {
   }
 
   protected databaseOptions(): DatabaseOptions {
-    const options: { -readonly [K in keyof DatabaseOptions]: DatabaseOptions[K] } = {
+    const options: Mutable<DatabaseOptions> = {
       charset: undefined,
       collation: undefined,
       encryption: undefined,
@@ -89,11 +89,9 @@ export abstract class DdlParser extends AlterTableParser {
       if (this.acceptCharset()) {
         this.accept('=');
         options.charset = this.charsetName();
-      } else if (this.accept('COLLATE')) {
-        this.accept('=');
+      } else if (this.acceptOption('COLLATE')) {
         options.collation = this.collationName();
-      } else if (this.accept('ENCRYPTION')) {
-        this.accept('=');
+      } else if (this.acceptOption('ENCRYPTION')) {
         options.encryption = this.stringText().toLowerCase() === 'y';
         this.clause(from, 'encryption');
       } else if (this.acceptAll('READ', 'ONLY')) {
@@ -108,7 +106,7 @@ export abstract class DdlParser extends AlterTableParser {
 
   /** Rejects a name such as SUM before a parenthesis, which MySQL always reads as a function call. */
   #refuseFunctionKeyword(): void {
-    const word = this.source.slice(this.start, this.tokens.ends[this.index]!).toLowerCase();
+    const word = this.tokenText.toLowerCase();
     if (isFunctionKeyword(word)) throw this.unexpected();
   }
 
@@ -122,7 +120,7 @@ export abstract class DdlParser extends AlterTableParser {
     if (like !== undefined) {
       return { kind: 'create-table-like', temporary, ifNotExists, table, like, start, end: this.end };
     }
-    const { columns, constraints } = this.is('(') && !this.isQueryAt(this.index) ? this.#elements() : NO_ELEMENTS;
+    const { columns, constraints } = this.#elements();
     const options = this.tableOptions();
     const partitioning = this.is('PARTITION') ? this.partitioning() : undefined;
     const deletesRowsOnCommit = this.#onCommit() === 'DELETE';
@@ -166,7 +164,7 @@ export abstract class DdlParser extends AlterTableParser {
   #elements(): { readonly columns: readonly ColumnDefinition[]; readonly constraints: readonly TableConstraint[] } {
     const columns: ColumnDefinition[] = [];
     const constraints: TableConstraint[] = [];
-    this.expect('(');
+    if (this.isQueryAt(this.index) || !this.accept('(')) return { columns, constraints };
     do {
       if (this.isConstraint) constraints.push(this.constraint());
       else columns.push(this.columnDefinition());
@@ -176,17 +174,15 @@ export abstract class DdlParser extends AlterTableParser {
   }
 
   #tableSelect(): CreateTable['as'] {
-    const word = this.acceptOneOf('IGNORE', 'REPLACE');
-    const duplicates = word === undefined ? undefined : word === 'IGNORE' ? 'ignore' : 'replace';
+    const duplicates = this.acceptKeyword('IGNORE', 'REPLACE');
     const hasAs = this.accept('AS');
     const isQuery = this.isAny('SELECT', 'WITH', 'VALUES', 'TABLE', '(');
-    if (!isQuery && !hasAs && word === undefined) return undefined;
+    if (!isQuery && !hasAs && duplicates === undefined) return undefined;
     return { duplicates, query: this.query() };
   }
 
   #createIndex(start: number): CreateIndex {
-    const types = { UNIQUE: 'unique', FULLTEXT: 'fulltext', SPATIAL: 'spatial' } as const;
-    const word = this.acceptOneOf('UNIQUE', 'FULLTEXT', 'SPATIAL');
+    const type = this.acceptKeyword('UNIQUE', 'FULLTEXT', 'SPATIAL') ?? 'index';
     this.expect('INDEX');
     const ifNotExists = this.condition('not-exists');
     const name = this.identifier();
@@ -195,28 +191,15 @@ export abstract class DdlParser extends AlterTableParser {
     const table = this.tableName();
     const parts = this.keyParts();
     const options: IndexOptions = this.indexOptions(using);
-    const { algorithm, lock } = this.algorithmAndLock();
-    const type = word === undefined ? 'index' : types[word];
-    return {
-      kind: 'create-index',
-      type,
-      ifNotExists,
-      name,
-      table,
-      parts,
-      options,
-      algorithm,
-      lock,
-      start,
-      end: this.end,
-    };
+    const modifiers = this.algorithmAndLock();
+    return { kind: 'create-index', type, ifNotExists, name, table, parts, options, ...modifiers, start, end: this.end };
   }
 
   #createWithPrefix(start: number): DefinitionStatement {
     const prefix = this.createPrefix();
     if (this.accept('VIEW')) return this.createView(start, prefix.orReplace ? 'create or replace' : 'create', prefix);
     this.accept('AGGREGATE');
-    const type: ProgramType = PROGRAM_TYPES[this.expectOneOf('PROCEDURE', 'FUNCTION', 'TRIGGER', 'EVENT')];
+    const type: ProgramType = this.expectKeyword('PROCEDURE', 'FUNCTION', 'TRIGGER', 'EVENT');
     const ifNotExists = this.ifNotExists();
     const name = this.tableName();
     const { orReplace, definer } = prefix;
@@ -245,8 +228,7 @@ export abstract class DdlParser extends AlterTableParser {
     for (;;) {
       if (this.accept('ALGORITHM')) {
         this.expect('=');
-        const word = this.expectOneOf('UNDEFINED', 'MERGE', 'TEMPTABLE');
-        algorithm = ({ UNDEFINED: 'undefined', MERGE: 'merge', TEMPTABLE: 'temptable' } as const)[word];
+        algorithm = this.expectKeyword('UNDEFINED', 'MERGE', 'TEMPTABLE');
       } else if (this.accept('DEFINER')) {
         this.expect('=');
         definer = this.accountName();
@@ -322,7 +304,7 @@ export abstract class DdlParser extends AlterTableParser {
   }
 
   #alterProgram(start: number, definer: AccountName | undefined): AlterProgram {
-    const type = PROGRAM_TYPES[this.expectOneOf('PROCEDURE', 'FUNCTION', 'EVENT')];
+    const type = this.expectKeyword('PROCEDURE', 'FUNCTION', 'EVENT');
     const name = this.tableName();
     const from = this.start;
     const changes = type === 'event' ? this.eventChanges() : this.routineCharacteristics();
@@ -383,7 +365,7 @@ export abstract class DdlParser extends AlterTableParser {
   }
 
   #dropProgram(start: number): DropProgram {
-    const type = PROGRAM_TYPES[this.expectOneOf('PROCEDURE', 'FUNCTION', 'TRIGGER', 'EVENT')];
+    const type = this.expectKeyword('PROCEDURE', 'FUNCTION', 'TRIGGER', 'EVENT');
     const ifExists = this.ifExists();
     return { kind: 'drop-program', type, ifExists, name: this.tableName(), start, end: this.end };
   }
@@ -391,11 +373,7 @@ export abstract class DdlParser extends AlterTableParser {
   /** Parses the rest of RENAME TABLE, after RENAME. */
   protected renameTable(start: number): RenameTable {
     this.expectOneOf('TABLE', 'TABLES');
-    const renames = this.commaList(() => {
-      const from = this.tableName();
-      this.expect('TO');
-      return { from, to: this.tableName() };
-    });
+    const renames = this.commaList(() => this.renaming(() => this.tableName()));
     return { kind: 'rename-table', renames, start, end: this.end };
   }
 
@@ -410,42 +388,27 @@ export abstract class DdlParser extends AlterTableParser {
 
   #sequence(start: number, action: SequenceStatement['action']): SequenceStatement {
     this.expect('SEQUENCE');
-    const ifNotExists = this.ifNotExists();
-    const ifExists = this.ifExists();
+    this.ifNotExists();
+    this.ifExists();
     const names = this.tableNames();
-    const options: { name: string; value: number | bigint | undefined }[] = [];
-    for (let option = this.#sequenceOption(); option !== undefined; option = this.#sequenceOption())
-      options.push(option);
-    if (this.accept('COMMENT')) {
-      this.accept('=');
-      this.joinedText();
-    }
-    return { kind: 'sequence', action, ifNotExists, ifExists, names, options, start, end: this.end };
+    while (this.#acceptSequenceOption());
+    if (this.acceptOption('COMMENT')) this.joinedText();
+    return { kind: 'sequence', action, names, start, end: this.end };
   }
 
-  #sequenceOption(): { readonly name: string; readonly value: number | bigint | undefined } | undefined {
+  /** Checks only the syntax of an option, because sequences are not supported. */
+  #acceptSequenceOption(): boolean {
     if (this.accept('NO')) {
-      const word = this.expectOneOf('MINVALUE', 'MAXVALUE', 'CACHE', 'CYCLE');
-      return { name: `no${word.toLowerCase()}`, value: undefined };
+      this.expectOneOf('MINVALUE', 'MAXVALUE', 'CACHE', 'CYCLE');
+      return true;
     }
-    const bare = this.acceptOneOf('NOMINVALUE', 'NOMAXVALUE', 'NOCACHE', 'NOCYCLE', 'CYCLE');
-    if (bare !== undefined) return { name: bare.toLowerCase(), value: undefined };
+    if (this.acceptOneOf('NOMINVALUE', 'NOMAXVALUE', 'NOCACHE', 'NOCYCLE', 'CYCLE') !== undefined) return true;
     const word = this.acceptOneOf('START', 'RESTART', 'INCREMENT', 'MINVALUE', 'MAXVALUE', 'CACHE');
-    if (word === undefined) return undefined;
+    if (word === undefined) return false;
     if (word === 'INCREMENT') this.accept('BY');
     else if (word === 'START' || word === 'RESTART') this.accept('WITH');
     this.accept('=');
-    const value = this.isAny('-', '+') || this.#isInteger ? this.wideInteger() : undefined;
-    return { name: word.toLowerCase(), value };
-  }
-
-  get #isInteger(): boolean {
-    return /^\d/.test(this.source.slice(this.start, this.start + 1));
+    if (this.isAny('-', '+') || /^\d/.test(this.tokenText)) this.wideInteger();
+    return true;
   }
 }
-
-const NO_ELEMENTS: { readonly columns: readonly ColumnDefinition[]; readonly constraints: readonly TableConstraint[] } =
-  {
-    columns: [],
-    constraints: [],
-  };

@@ -18,9 +18,8 @@ import type {
 } from './ast-ddl.ts';
 import { DmlParser } from './dml-parser.ts';
 import { syntaxError } from './syntax-error.ts';
+import type { Mutable } from './token-reader.ts';
 import { TOKEN } from './tokens.ts';
-
-type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
 /**
  * The keywords of the table options whose value is one number, word or string. The AST joins the keywords with
@@ -138,16 +137,14 @@ export class DefinitionParser extends DmlParser {
   #columnOption(): ColumnOption | undefined {
     if (this.accept('NULL')) return { kind: 'null' };
     if (this.acceptAll('NOT', 'NULL')) return { kind: 'not-null' };
+    if (this.accept('DEFAULT')) return this.defaultValue();
+    if (this.accept('AUTO_INCREMENT')) return { kind: 'auto-increment' };
+    if (this.accept('COMMENT')) return { kind: 'comment', text: this.joinedText() };
+    if (this.accept('COLLATE')) return { kind: 'collate', collation: this.collationName() };
     switch (this.symbol) {
-      case 'DEFAULT':
-        this.index++;
-        return this.defaultValue();
       case 'ON':
         this.expect('ON', 'UPDATE');
         return { kind: 'on-update-now', fractionDigits: this.#nowDigits() };
-      case 'AUTO_INCREMENT':
-        this.index++;
-        return { kind: 'auto-increment' };
       case 'SERIAL':
         this.expect('SERIAL', 'DEFAULT', 'VALUE');
         return { kind: 'serial-default' };
@@ -161,12 +158,6 @@ export class DefinitionParser extends DmlParser {
         this.index++;
         this.accept('KEY');
         return { kind: 'unique' };
-      case 'COMMENT':
-        this.index++;
-        return { kind: 'comment', text: this.joinedText() };
-      case 'COLLATE':
-        this.index++;
-        return { kind: 'collate', collation: this.collationName() };
       case 'REFERENCES':
         return { kind: 'references', references: this.#references() };
       case 'CHECK':
@@ -178,53 +169,22 @@ export class DefinitionParser extends DmlParser {
   }
 
   #rareColumnOption(): ColumnOption | undefined {
-    switch (this.symbol) {
-      case 'GENERATED':
-      case 'AS':
-        return this.#generated();
-      case 'COLUMN_FORMAT': {
-        this.index++;
-        const word = this.expectOneOf('FIXED', 'DYNAMIC', 'DEFAULT');
-        return {
-          kind: 'column-format',
-          format: ({ FIXED: 'fixed', DYNAMIC: 'dynamic', DEFAULT: 'default' } as const)[word],
-        };
-      }
-      case 'STORAGE': {
-        this.index++;
-        const word = this.expectOneOf('DISK', 'MEMORY', 'DEFAULT');
-        return { kind: 'storage', storage: ({ DISK: 'disk', MEMORY: 'memory', DEFAULT: 'default' } as const)[word] };
-      }
-      case 'ENGINE_ATTRIBUTE':
-      case 'SECONDARY_ENGINE_ATTRIBUTE': {
-        const secondary = this.symbol === 'SECONDARY_ENGINE_ATTRIBUTE';
-        this.index++;
-        this.accept('=');
-        return { kind: 'engine-attribute', text: this.stringText(), secondary };
-      }
-      case 'VISIBLE':
-        this.index++;
-        return { kind: 'visible' };
-      case 'INVISIBLE':
-        this.index++;
-        return { kind: 'invisible' };
-      case 'SRID':
-        this.index++;
-        return { kind: 'srid', srid: this.integer() };
-      case 'AUTO_RANDOM':
-        return this.#autoRandom();
-      default:
-        return undefined;
-    }
+    if (this.isAny('GENERATED', 'AS')) return this.#generated();
+    if (this.accept('COLUMN_FORMAT'))
+      return { kind: 'column-format', format: this.expectKeyword('FIXED', 'DYNAMIC', 'DEFAULT') };
+    if (this.accept('STORAGE')) return { kind: 'storage', storage: this.expectKeyword('DISK', 'MEMORY', 'DEFAULT') };
+    const secondary = this.acceptOption('SECONDARY_ENGINE_ATTRIBUTE');
+    if (secondary || this.acceptOption('ENGINE_ATTRIBUTE'))
+      return { kind: 'engine-attribute', text: this.stringText(), secondary };
+    if (this.accept('VISIBLE')) return { kind: 'visible' };
+    if (this.accept('INVISIBLE')) return { kind: 'invisible' };
+    if (this.accept('SRID')) return { kind: 'srid', srid: this.integer() };
+    return this.is('AUTO_RANDOM') ? this.#autoRandom() : undefined;
   }
 
   /** Parses the value after DEFAULT: a signed literal, NOW, or an expression in parentheses. */
   protected defaultValue(): { readonly kind: 'default'; readonly value: Expression; readonly parenthesised: boolean } {
-    if (this.accept('(')) {
-      const value = this.expression();
-      this.expect(')');
-      return { kind: 'default', value, parenthesised: true };
-    }
+    if (this.is('(')) return { kind: 'default', value: this.expressionInParentheses(), parenthesised: true };
     const { start } = this;
     const minus = this.accept('-');
     if (!minus) this.accept('+');
@@ -258,9 +218,8 @@ export class DefinitionParser extends DmlParser {
   }
 
   #checkBody(): { readonly expression: Expression; readonly enforced: boolean } {
-    this.expect('CHECK', '(');
-    const expression = this.expression();
-    this.expect(')');
+    this.expect('CHECK');
+    const expression = this.expressionInParentheses();
     return { expression, enforced: this.enforcement() ?? true };
   }
 
@@ -272,9 +231,8 @@ export class DefinitionParser extends DmlParser {
 
   #generated(): ColumnOption {
     if (this.accept('GENERATED')) this.expect('ALWAYS');
-    this.expect('AS', '(');
-    const expression = this.expression();
-    this.expect(')');
+    this.expect('AS');
+    const expression = this.expressionInParentheses();
     const stored = this.acceptOneOf('STORED', 'VIRTUAL') === 'STORED';
     return { kind: 'generated', expression, stored };
   }
@@ -338,27 +296,24 @@ export class DefinitionParser extends DmlParser {
     const ifNotExists = this.condition('not-exists');
     const isNamed = this.isIdentifier() && !(this.is('TYPE') && !this.peekIs(1, '('));
     const name = isNamed ? this.identifier() : undefined;
-    const using = this.acceptOneOf('USING', 'TYPE') === undefined ? undefined : this.#indexMethod();
+    const using = this.indexUsing();
     const parts = this.keyParts();
     const options = this.indexOptions(using);
     return { kind: 'index', type, name: name ?? symbol, ifNotExists, parts, options };
   }
 
-  #indexMethod(): 'btree' | 'hash' | 'rtree' {
-    return ({ BTREE: 'btree', HASH: 'hash', RTREE: 'rtree' } as const)[this.expectOneOf('BTREE', 'HASH', 'RTREE')];
+  /** Parses an optional `USING BTREE`, or its older spelling with TYPE. */
+  protected indexUsing(): IndexOptions['using'] {
+    return this.acceptOneOf('USING', 'TYPE') && this.expectKeyword('BTREE', 'HASH', 'RTREE');
   }
 
   protected keyParts(): KeyPart[] {
-    this.expect('(');
-    const parts = this.commaList(() => this.#keyPart());
-    this.expect(')');
-    return parts;
+    return this.listInParentheses(() => this.#keyPart());
   }
 
   #keyPart(): KeyPart {
-    if (this.accept('(')) {
-      const expression = this.expression();
-      this.expect(')');
+    if (this.is('(')) {
+      const expression = this.expressionInParentheses();
       return { kind: 'expression', expression, descending: this.acceptOneOf('ASC', 'DESC') === 'DESC' };
     }
     const name = this.identifier();
@@ -369,53 +324,32 @@ export class DefinitionParser extends DmlParser {
   protected indexOptions(using: IndexOptions['using']): IndexOptions {
     const options: Mutable<IndexOptions> = {
       using,
-      keyBlockSize: undefined,
       comment: undefined,
       parser: undefined,
       visible: undefined,
       clustered: undefined,
       global: undefined,
-      engineAttribute: undefined,
-      secondaryEngineAttribute: undefined,
     };
     while (this.#indexOption(options));
     return options;
   }
 
   #indexOption(options: Mutable<IndexOptions>): boolean {
-    const from = this.index;
-    const word = this.acceptOneOf(
-      'USING',
-      'TYPE',
-      'KEY_BLOCK_SIZE',
-      'COMMENT',
-      'VISIBLE',
-      'INVISIBLE',
-      'CLUSTERED',
-      'NONCLUSTERED',
-      'GLOBAL',
-      'LOCAL',
-      'ENGINE_ATTRIBUTE',
-      'SECONDARY_ENGINE_ATTRIBUTE',
-      'WITH',
-    );
-    if (word === undefined) return false;
-    if (word === 'USING' || word === 'TYPE') options.using = this.#indexMethod();
-    else if (word === 'COMMENT') options.comment = this.joinedText();
-    else if (word === 'VISIBLE' || word === 'INVISIBLE') options.visible = word === 'VISIBLE';
-    else if (word === 'CLUSTERED' || word === 'NONCLUSTERED') options.clustered = word === 'CLUSTERED';
-    else if (word === 'GLOBAL' || word === 'LOCAL') options.global = word === 'GLOBAL';
-    else if (word === 'WITH') {
+    const { index: from, symbol } = this;
+    if (this.isAny('USING', 'TYPE')) options.using = this.indexUsing();
+    else if (this.accept('COMMENT')) options.comment = this.joinedText();
+    else if (this.acceptOneOf('VISIBLE', 'INVISIBLE')) options.visible = symbol === 'VISIBLE';
+    else if (this.isAny('CLUSTERED', 'NONCLUSTERED')) options.clustered = this.#clustered();
+    else if (this.acceptOneOf('GLOBAL', 'LOCAL')) {
+      options.global = symbol === 'GLOBAL';
+      this.clause(from, 'extension');
+    } else if (this.accept('WITH')) {
       this.expect('PARSER');
       options.parser = this.identifier().name;
-    } else {
-      this.accept('=');
-      if (word === 'KEY_BLOCK_SIZE') options.keyBlockSize = this.integer();
-      else if (word === 'ENGINE_ATTRIBUTE') options.engineAttribute = this.stringText();
-      else options.secondaryEngineAttribute = this.stringText();
-    }
-    if (/CLUSTERED|GLOBAL|LOCAL/.test(word)) this.clause(from, 'extension');
-    return true;
+    } else if (this.acceptOption('KEY_BLOCK_SIZE')) this.integer();
+    else if (this.acceptOption('ENGINE_ATTRIBUTE') || this.acceptOption('SECONDARY_ENGINE_ATTRIBUTE'))
+      this.stringText();
+    return this.index > from;
   }
 
   #foreignKey(symbol: Identifier | undefined): TableConstraint {
@@ -431,15 +365,10 @@ export class DefinitionParser extends DmlParser {
     this.expect('REFERENCES');
     const table = this.clause(this.index, this.tableName());
     const columns = this.optionalIdentifiersInParentheses();
-    let match: ForeignKeyReference['match'];
-    if (this.accept('MATCH')) {
-      const word = this.expectOneOf('FULL', 'PARTIAL', 'SIMPLE');
-      match = ({ FULL: 'full', PARTIAL: 'partial', SIMPLE: 'simple' } as const)[word];
-    }
+    const match = this.accept('MATCH') ? this.expectKeyword('FULL', 'PARTIAL', 'SIMPLE') : undefined;
     let onDelete: ReferenceAction | undefined;
     let onUpdate: ReferenceAction | undefined;
-    while (this.is('ON')) {
-      this.index++;
+    while (this.accept('ON')) {
       if (this.expectOneOf('DELETE', 'UPDATE') === 'DELETE') onDelete = this.#referenceAction();
       else onUpdate = this.#referenceAction();
     }
@@ -482,50 +411,24 @@ export class DefinitionParser extends DmlParser {
       this.accept('=');
       return { kind: 'charset', charset: this.accept('DEFAULT') ? 'default' : this.charsetName() };
     }
-    if (this.accept('COLLATE')) {
-      this.accept('=');
-      return { kind: 'collate', collation: this.collationName() };
-    }
+    if (this.acceptOption('COLLATE')) return { kind: 'collate', collation: this.collationName() };
     if (isDefault) {
       this.index = before;
       return undefined;
     }
-    switch (this.symbol) {
-      case 'ENGINE':
-      case 'TYPE': {
-        const isObsolete = this.is('TYPE');
-        this.index++;
-        this.accept('=');
-        const name = this.identifierOrText();
-        if (isObsolete) this.clause(before, 'obsolete-engine');
-        return { kind: 'engine', name };
-      }
-      case 'COMMENT':
-        this.index++;
-        this.accept('=');
-        return { kind: 'comment', text: this.joinedText() };
-      case 'AUTO_INCREMENT':
-        this.index++;
-        this.accept('=');
-        return { kind: 'auto-increment', value: this.wideInteger() };
-      case 'UNION':
-        return this.#unionOption();
-      case 'TTL':
-        this.index++;
-        this.expect('=');
-        return { kind: 'ttl', isInComment: isInTidbComment(this.source, this.start), expression: this.bitExpression() };
-      default:
-        return this.#plainOption();
+    const isObsolete = this.acceptOption('TYPE');
+    if (isObsolete || this.acceptOption('ENGINE')) {
+      const name = this.identifierOrText();
+      if (isObsolete) this.clause(before, 'obsolete-engine');
+      return { kind: 'engine', name };
     }
-  }
-
-  #unionOption(): TableOption {
-    this.expect('UNION');
-    this.accept('=');
-    this.expect('(');
-    const tables = this.is(')') ? [] : this.tableNames();
-    this.expect(')');
-    return { kind: 'union', tables };
+    if (this.acceptOption('COMMENT')) return { kind: 'comment', text: this.joinedText() };
+    if (this.acceptOption('AUTO_INCREMENT')) return { kind: 'auto-increment', value: this.wideInteger() };
+    if (this.acceptOption('UNION'))
+      return { kind: 'union', tables: this.listInParentheses(() => this.tableName(), 'may be empty') };
+    if (!this.accept('TTL')) return this.#plainOption();
+    this.expect('=');
+    return { kind: 'ttl', isInComment: isInTidbComment(this.source, this.start), expression: this.bitExpression() };
   }
 
   #plainOption(): TableOption | undefined {
@@ -585,33 +488,22 @@ export class DefinitionParser extends DmlParser {
 
   #partitionMethod(): PartitionMethod {
     const linear = this.accept('LINEAR');
-    if (this.accept('HASH')) return { kind: 'hash', linear, expression: this.#inParentheses() };
+    if (this.accept('HASH')) return { kind: 'hash', linear, expression: this.expressionInParentheses() };
     if (this.accept('KEY')) {
       const algorithm = this.acceptAll('ALGORITHM', '=') ? this.integer() : undefined;
-      this.expect('(');
-      const columns = this.is(')') ? [] : this.identifierList();
-      this.expect(')');
+      const columns = this.listInParentheses(() => this.identifier(), 'may be empty');
       return { kind: 'key', linear, algorithm, columns };
     }
     if (linear) throw this.unexpected();
     if (this.acceptOneOf('SYSTEM_TIME') !== undefined) return { kind: 'system-time' };
     const kind = this.expectOneOf('RANGE', 'LIST') === 'RANGE' ? 'range' : 'list';
-    if (this.acceptOneOf('COLUMNS', 'FIELDS') === undefined) return { kind, expression: this.#inParentheses() };
+    if (this.acceptOneOf('COLUMNS', 'FIELDS') === undefined)
+      return { kind, expression: this.expressionInParentheses() };
     return { kind: `${kind}-columns`, columns: this.identifiersInParentheses() };
   }
 
-  #inParentheses(): Expression {
-    this.expect('(');
-    const expression = this.expression();
-    this.expect(')');
-    return expression;
-  }
-
   protected partitionDefinitions(): PartitionDefinition[] {
-    this.expect('(');
-    const definitions = this.commaList(() => this.#partitionDefinition());
-    this.expect(')');
-    return definitions;
+    return this.listInParentheses(() => this.#partitionDefinition());
   }
 
   #partitionDefinition(): PartitionDefinition {
@@ -619,15 +511,14 @@ export class DefinitionParser extends DmlParser {
     const name = this.identifier();
     const values = this.#partitionValues();
     const options = this.#partitionOptions();
-    const subpartitions = this.accept('(')
-      ? this.commaList(() => {
+    const subpartitions = this.is('(')
+      ? this.listInParentheses(() => {
           this.expect('SUBPARTITION');
           const inner = this.type === TOKEN.string ? { name: this.stringText(), quoted: true } : this.identifier();
           return { name: inner, options: this.#partitionOptions() };
         })
-      : undefined;
-    if (subpartitions !== undefined) this.expect(')');
-    return { name, values, options, subpartitions: subpartitions ?? [] };
+      : [];
+    return { name, values, options, subpartitions };
   }
 
   #partitionOptions(): TableOption[] {
@@ -640,18 +531,14 @@ export class DefinitionParser extends DmlParser {
     if (this.accept('DEFAULT')) return { kind: 'in', values: ['default'] };
     if (!this.accept('VALUES')) return undefined;
     if (this.accept('IN')) {
-      this.expect('(');
-      const values = this.commaList(() => (this.accept('DEFAULT') ? 'default' : this.#listValue()));
-      this.expect(')');
+      const values = this.listInParentheses(() => (this.accept('DEFAULT') ? 'default' : this.#listValue()));
       return { kind: 'in', values };
     }
     this.expect('LESS', 'THAN');
     if (this.accept('MAXVALUE')) return { kind: 'less-than', values: ['maxvalue'] };
-    this.expect('(');
-    const values = this.commaList(() =>
+    const values = this.listInParentheses(() =>
       this.accept('MAXVALUE') ? 'maxvalue' : this.clause(this.index, this.bitExpression()),
     );
-    this.expect(')');
     return { kind: 'less-than', values };
   }
 

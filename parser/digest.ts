@@ -8,7 +8,7 @@ import { tokenize } from './lexer.ts';
 import { unquoteName } from './quoting.ts';
 import { decodeSource, sourceOf } from './source.ts';
 import { DEFAULT_PARSER_MODE, type ParserMode } from './sql-mode.ts';
-import { TOKEN, type TokenList } from './tokens.ts';
+import { LITERAL_TOKENS, TOKEN, type TokenList } from './tokens.ts';
 import { unquotedPasswordAt } from './unquoted-password.ts';
 
 /** Only this much of a longer statement is read, because the rest is normally the rows of an INSERT. */
@@ -45,16 +45,7 @@ export const KEYWORD_FUNCTIONS: ReadonlySet<string> = new Set(
   ).split(' '),
 );
 
-const VALUE_TYPES: ReadonlySet<number> = new Set([
-  TOKEN.string,
-  TOKEN.nationalString,
-  TOKEN.integer,
-  TOKEN.decimal,
-  TOKEN.float,
-  TOKEN.hex,
-  TOKEN.bit,
-  TOKEN.parameter,
-]);
+const VALUE_TYPES: ReadonlySet<number> = new Set([...LITERAL_TOKENS, TOKEN.parameter]);
 
 /** The keywords after which a minus is a subtraction, as it is after names, values and parentheses. */
 const OPERAND_WORDS = new Set(['END', 'NULL', 'TRUE', 'FALSE', 'NOW', 'CURDATE']);

@@ -3,7 +3,6 @@
 import type {
   Assignment,
   ColumnReference,
-  DataFormat,
   Delete,
   Expression,
   Identifier,
@@ -17,21 +16,14 @@ import type {
   UserVariable,
   WithClause,
 } from './ast.ts';
-import { QueryParser } from './query-parser.ts';
+import { DEFAULT_FORMAT, QueryParser } from './query-parser.ts';
 import { TOKEN } from './tokens.ts';
 
 /** Ends the data of IMPORT INTO … FROM STREAM. The protocol has no other way to tell complete data from data that was cut short. */
 export const STREAM_END_MARKER = '\n\\.\n';
 
 /** The default file format of IMPORT INTO. */
-const CSV: DataFormat = {
-  fieldsTerminatedBy: ',',
-  fieldsEnclosedBy: '"',
-  fieldsOptionallyEnclosed: true,
-  fieldsEscapedBy: undefined,
-  linesStartingBy: undefined,
-  linesTerminatedBy: undefined,
-};
+const CSV = { ...DEFAULT_FORMAT, fieldsTerminatedBy: ',', fieldsEnclosedBy: '"', fieldsOptionallyEnclosed: true };
 
 export class DmlParser extends QueryParser {
   /* ------------------------------------------------------------------ INSERT and REPLACE */
@@ -76,15 +68,9 @@ export class DmlParser extends QueryParser {
         source: { kind: 'rows', plain: undefined, rows: [row] },
       };
     }
-    const columns = this.is('(') && !this.isQueryAt(this.index) ? this.#columnList() : undefined;
+    const hasColumns = this.is('(') && !this.isQueryAt(this.index);
+    const columns = hasColumns ? this.listInParentheses(() => this.columnReference(), 'may be empty') : undefined;
     return { columns, source: this.#source() };
-  }
-
-  #columnList(): ColumnReference[] {
-    this.expect('(');
-    const columns = this.is(')') ? [] : this.commaList(() => this.columnReference());
-    this.expect(')');
-    return columns;
   }
 
   #source(): InsertSource {
@@ -93,17 +79,9 @@ export class DmlParser extends QueryParser {
     this.index++;
     const plain = this.type === TOKEN.plainRows ? this.tokens.plainRows : undefined;
     if (plain !== undefined) this.index++;
-    const rows = plain === undefined ? [this.#row()] : [];
-    while (this.accept(',')) rows.push(this.#row());
+    const rows = plain === undefined ? [this.rowValues()] : [];
+    while (this.accept(',')) rows.push(this.rowValues());
     return { kind: 'rows', plain, rows };
-  }
-
-  #row(): Expression[] {
-    this.expect('(');
-    if (this.accept(')')) return [];
-    const row = this.rowValues();
-    this.expect(')');
-    return row;
   }
 
   #rowAlias(): { readonly name: Identifier; readonly columns: readonly Identifier[] } {
@@ -210,8 +188,7 @@ export class DmlParser extends QueryParser {
     this.expect('INFILE');
     const file = this.stringText();
     const isParquet = !isXml && this.acceptFormat('parquet');
-    const duplicate = this.acceptOneOf('REPLACE', 'IGNORE');
-    const duplicates = duplicate === undefined ? undefined : duplicate === 'REPLACE' ? 'replace' : 'ignore';
+    const duplicates = this.acceptKeyword('REPLACE', 'IGNORE');
     this.expect('INTO', 'TABLE');
     const table = this.tableName();
     const partitions = this.partitionList();
@@ -296,12 +273,8 @@ export class DmlParser extends QueryParser {
   }
 
   #loadColumns(): (ColumnReference | UserVariable)[] {
-    this.expect('(');
-    if (this.accept(')')) return [];
-    const columns = this.commaList(() =>
-      this.type === TOKEN.userVariable ? this.userVariable() : this.columnReference(),
-    );
-    this.expect(')');
-    return columns;
+    const column = (): ColumnReference | UserVariable =>
+      this.type === TOKEN.userVariable ? this.userVariable() : this.columnReference();
+    return this.listInParentheses(column, 'may be empty');
   }
 }

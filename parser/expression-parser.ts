@@ -21,6 +21,7 @@ import type {
 import { FunctionParser } from './function-parser.ts';
 import { misplacedInto, syntaxError } from './syntax-error.ts';
 import { TOKEN } from './tokens.ts';
+import { plainCast } from './type-parser.ts';
 
 const OR_LEVEL = 1;
 const XOR_LEVEL = 2;
@@ -32,14 +33,13 @@ interface BitOperator {
   readonly operator: BinaryOperator;
 }
 
-const ADDITIVE_LEVEL = 4;
 const BIT_OPERATORS = new Map<string, BitOperator>([
   ['|', { level: 1, operator: '|' }],
   ['&', { level: 2, operator: '&' }],
   ['<<', { level: 3, operator: '<<' }],
   ['>>', { level: 3, operator: '>>' }],
-  ['+', { level: ADDITIVE_LEVEL, operator: '+' }],
-  ['-', { level: ADDITIVE_LEVEL, operator: '-' }],
+  ['+', { level: 4, operator: '+' }],
+  ['-', { level: 4, operator: '-' }],
   ['*', { level: 5, operator: '*' }],
   ['/', { level: 5, operator: '/' }],
   ['DIV', { level: 5, operator: 'div' }],
@@ -58,7 +58,7 @@ function endsWithInto(body: QueryBody): boolean {
 }
 
 export abstract class ExpressionParser extends FunctionParser {
-  #closing: Int32Array | undefined;
+  #closing: number[] | undefined;
 
   protected expression(): Expression {
     this.enter();
@@ -72,6 +72,13 @@ export abstract class ExpressionParser extends FunctionParser {
   }
 
   /* ------------------------------------------------------------------ logic */
+
+  protected expressionInParentheses(): Expression {
+    this.expect('(');
+    const expression = this.expression();
+    this.expect(')');
+    return expression;
+  }
 
   #logical(minimum: number): Expression {
     let left = this.#negation();
@@ -248,9 +255,7 @@ export abstract class ExpressionParser extends FunctionParser {
     }
     if (!this.accept('MEMBER')) return operand;
     this.accept('OF');
-    this.expect('(');
-    const array = this.expression();
-    this.expect(')');
+    const array = this.expressionInParentheses();
     return { kind: 'member-of', operand, array, start, end: this.end };
   }
 
@@ -262,8 +267,7 @@ export abstract class ExpressionParser extends FunctionParser {
     }
     this.expect('(');
     const list = this.expressionList();
-    this.expect(')');
-    return { kind: 'in-list', operand, list, negated, start, end: this.end };
+    return { kind: 'in-list', operand, list, negated, start, end: this.closeParenthesis() };
   }
 
   /* ------------------------------------------------------------------ arithmetic */
@@ -287,19 +291,11 @@ export abstract class ExpressionParser extends FunctionParser {
 
   #arithmeticRight(left: Expression, { level, operator }: BitOperator): Expression {
     const { start } = left;
-    if (level === ADDITIVE_LEVEL && this.is('INTERVAL') && !this.isIntervalFunction()) {
+    if ((operator === '+' || operator === '-') && this.is('INTERVAL') && !this.isIntervalFunction()) {
       this.index++;
       const amount = this.expression();
       const unit = this.intervalUnit();
-      return {
-        kind: 'date-arithmetic',
-        operator: operator === '+' ? '+' : '-',
-        operand: left,
-        amount,
-        unit,
-        start,
-        end: this.end,
-      };
+      return { kind: 'date-arithmetic', operator, operand: left, amount, unit, start, end: this.end };
     }
     const right = this.#arithmetic(level + 1);
     return { kind: 'binary', operator, left, right, start, end: right.end };
@@ -354,17 +350,8 @@ export abstract class ExpressionParser extends FunctionParser {
     if (symbol === '+') return operand;
     this.raise(this.height);
     const { end } = this;
-    if (symbol === 'BINARY') {
-      const type = {
-        name: 'binary',
-        length: undefined,
-        scale: undefined,
-        charset: undefined,
-        binaryCollation: false,
-        array: false,
-      } as const;
-      return { kind: 'cast', operand, type, timeZone: undefined, start, end };
-    }
+    if (symbol === 'BINARY')
+      return { kind: 'cast', operand, type: plainCast('binary'), timeZone: undefined, start, end };
     return { kind: 'unary', operator: symbol === '-' || symbol === '~' ? symbol : 'not', operand, start, end };
   }
 
@@ -408,8 +395,8 @@ export abstract class ExpressionParser extends FunctionParser {
     if (this.isCall) return this.namedFunction(start);
     const literal = this.literal();
     if (literal !== undefined) return literal;
-    if (this.peekIs(1, '.') && this.peekIs(3, '(')) return this.qualifiedCall(start);
-    if (this.type === TOKEN.quotedIdentifier && this.peekIs(1, '(')) return this.quotedCall(start);
+    if (this.peekIs(1, '.') && this.peekIs(3, '(')) return this.identifierCall(start);
+    if (this.type === TOKEN.quotedIdentifier && this.peekIs(1, '(')) return this.identifierCall(start);
     const column = this.columnReference();
     return this.isAny('->', '->>') ? this.#jsonExtract(column) : column;
   }
@@ -454,13 +441,11 @@ export abstract class ExpressionParser extends FunctionParser {
     this.index++;
     const first = this.expression();
     if (!this.is(',')) {
-      this.expect(')');
-      return { ...first, start, end: this.end };
+      return { ...first, start, end: this.closeParenthesis() };
     }
     const items = [first];
     while (this.accept(',')) items.push(this.expression());
-    this.expect(')');
-    return { kind: 'row', items, start, end: this.end };
+    return { kind: 'row', items, start, end: this.closeParenthesis() };
   }
 
   #reservedPrimary(start: number): Expression {
@@ -478,8 +463,7 @@ export abstract class ExpressionParser extends FunctionParser {
         this.expect('(');
         const items = this.expressionList();
         if (items.length === 1) throw this.unexpected();
-        this.expect(')');
-        return { kind: 'row', items, start, end: this.end };
+        return { kind: 'row', items, start, end: this.closeParenthesis() };
       }
       case 'MATCH':
         this.index++;
@@ -488,8 +472,7 @@ export abstract class ExpressionParser extends FunctionParser {
         if (!this.isIntervalFunction()) throw this.unexpected();
         this.index += 2;
         const args = this.expressionList();
-        this.expect(')');
-        return { kind: 'call', schema: undefined, name: 'interval', args, start, end: this.end };
+        return { kind: 'call', schema: undefined, name: 'interval', args, start, end: this.closeParenthesis() };
       }
       default: {
         const call = this.reservedFunction(start);
@@ -573,22 +556,23 @@ export abstract class ExpressionParser extends FunctionParser {
 
   /** Returns the token index of the parenthesis that closes the one at `open`, or −1. */
   protected closingOf(open: number): number {
-    this.#closing ??= this.#matchParentheses();
+    this.#closing ??= [];
+    if (open >= this.#closing.length) this.#matchParentheses(this.#closing);
     return this.#closing[open]!;
   }
 
-  #matchParentheses(): Int32Array {
+  /** Extends `closing` to all tokens so far. The body of a stored program is tokenized one statement at a time. */
+  #matchParentheses(closing: number[]): void {
     const { symbols } = this.tokens;
-    const closing = new Int32Array(symbols.length).fill(-1);
     const stack: number[] = [];
-    for (let i = 0; i < symbols.length; i++) {
+    for (let i = closing.length; i < symbols.length; i++) {
+      closing.push(-1);
       if (symbols[i] === '(') stack.push(i);
       else if (symbols[i] === ')') {
         const open = stack.pop();
         if (open !== undefined) closing[open] = i;
       }
     }
-    return closing;
   }
 }
 

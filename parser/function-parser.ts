@@ -3,6 +3,7 @@
  * provide `expression` and `query`.
  */
 
+import { sqlErrors } from '../engine/index.ts';
 import type {
   AggregateFunction,
   AggregateName,
@@ -10,6 +11,7 @@ import type {
   ColumnReference,
   Expression,
   JsonResponse,
+  JsonValueFunction,
   MatchAgainst,
   OrderItem,
   QueryExpression,
@@ -20,29 +22,12 @@ import type {
 import { ADJACENT_FUNCTIONS, AGGREGATES, SPACED_AGGREGATES } from './function-names.ts';
 import type { Keyword } from './keywords.ts';
 import { MAX_IF_CHAIN, MAX_NESTED_IFS } from './limits.ts';
-import { namedArguments, nestingTooDeep, syntaxError } from './syntax-error.ts';
+import { stringLiteral } from './literal-nodes.ts';
+import { nestingTooDeep, syntaxError } from './syntax-error.ts';
 import { TOKEN } from './tokens.ts';
 import { TypeParser } from './type-parser.ts';
 
 type WindowFunctionName = WindowFunction['name'];
-
-const WINDOW_FUNCTIONS = new Map<string, WindowFunctionName>(
-  (
-    [
-      'row_number',
-      'rank',
-      'dense_rank',
-      'cume_dist',
-      'percent_rank',
-      'ntile',
-      'lead',
-      'lag',
-      'first_value',
-      'last_value',
-      'nth_value',
-    ] satisfies WindowFunctionName[]
-  ).map((name) => [name.toUpperCase(), name]),
-);
 
 /** One IF in a chain of nested IF calls. */
 interface IfLink {
@@ -66,6 +51,10 @@ const WINDOW_ARGUMENTS: Readonly<Record<WindowFunctionName, readonly [number, nu
   last_value: [1, 1],
   nth_value: [2, 2],
 };
+
+const WINDOW_FUNCTIONS = new Map(
+  Object.keys(WINDOW_ARGUMENTS).map((name) => [name.toUpperCase(), name as WindowFunctionName]),
+);
 
 /** Reserved words that are ordinary functions when a parenthesis follows. */
 const RESERVED_FUNCTIONS = new Set<string>([
@@ -122,10 +111,10 @@ export abstract class FunctionParser extends TypeParser {
         return this.#convert(start);
       case 'DEFAULT':
         this.index += 2;
-        return { kind: 'default', column: this.#columnThenClose(), start, end: this.end };
+        return { kind: 'default', column: this.columnReference(), start, end: this.closeParenthesis() };
       case 'VALUES':
         this.index += 2;
-        return { kind: 'inserted-value', column: this.#columnThenClose(), start, end: this.end };
+        return { kind: 'inserted-value', column: this.columnReference(), start, end: this.closeParenthesis() };
       case 'MOD':
         return this.#mod(start);
       case 'IF':
@@ -205,19 +194,16 @@ export abstract class FunctionParser extends TypeParser {
    */
   #if(start: number): Expression {
     const links: IfLink[] = [];
-    let ends: ReadonlyMap<number, number> | undefined;
     for (let at = start; ; at = this.start) {
-      this.index++;
-      this.expect('(');
+      this.index += 2;
       const condition = this.expression();
       this.expect(',');
       links.push({ start: at, condition, result: this.expression() });
       if (links.length > MAX_IF_CHAIN) throw nestingTooDeep();
       this.expect(',');
       if (!this.is('IF') || !this.peekIs(1, '(')) break;
-      ends ??= this.#endsOfIfs();
-      const end = ends.get(this.index);
-      if (end === undefined || this.tokens.symbols[end + 1] !== ')') break;
+      const end = this.closingOf(this.index + 1);
+      if (end < 0 || this.tokens.symbols[end + 1] !== ')') break;
     }
     const otherwise = this.expression();
     const isLong = links.length > MAX_NESTED_IFS;
@@ -233,36 +219,13 @@ export abstract class FunctionParser extends TypeParser {
     return isLong ? { kind: 'case', operand: undefined, branches, otherwise, start, end: this.end } : found;
   }
 
-  /** Maps each IF within the one at the cursor, including itself, to its closing parenthesis. */
-  #endsOfIfs(): ReadonlyMap<number, number> {
-    const { symbols } = this.tokens;
-    const ends = new Map<number, number>();
-    const open: number[] = [];
-    for (let i = this.index + 1; i < symbols.length; i++) {
-      if (symbols[i] === '(') open.push(i);
-      else if (symbols[i] === ')') {
-        const from = open.pop();
-        if (from !== undefined && symbols[from - 1] === 'IF') ends.set(from - 1, i);
-        if (open.length === 0) break;
-      }
-    }
-    return ends;
-  }
-
-  /** Parses db.f(…). The cursor is on the first name. */
-  protected qualifiedCall(start: number): Expression {
-    const schema = this.identifier();
-    this.expect('.');
-    const { name } = this.identifier();
+  /** Parses a call whose name is quoted or qualified by a database, and so has no special syntax. */
+  protected identifierCall(start: number): Expression {
+    const first = this.identifier();
+    const schema = this.accept('.') ? first : undefined;
+    const { name } = schema === undefined ? first : this.identifier();
     const args = this.#arguments(name);
     return { kind: 'call', schema, name: name.toLowerCase(), args, start, end: this.end };
-  }
-
-  /** Parses a call with a quoted name, which is never one of the functions with special syntax. */
-  protected quotedCall(start: number): Expression {
-    const { name } = this.identifier();
-    const args = this.#arguments(name);
-    return { kind: 'call', schema: undefined, name: name.toLowerCase(), args, start, end: this.end };
   }
 
   /**
@@ -279,7 +242,7 @@ export abstract class FunctionParser extends TypeParser {
       if (!this.is(')') && !this.is(',')) isNamed = this.selectAlias() !== undefined || isNamed;
     } while (this.accept(','));
     this.expect(')');
-    if (isNamed) throw namedArguments(name);
+    if (isNamed) throw sqlErrors.wrongParametersToNativeFct(name);
     return args;
   }
 
@@ -297,12 +260,6 @@ export abstract class FunctionParser extends TypeParser {
     this.index++;
     const args = this.is('(') ? this.#arguments(name) : [];
     return { kind: 'call', schema: undefined, name, args, start, end: this.end };
-  }
-
-  #columnThenClose(): ColumnReference {
-    const column = this.columnReference();
-    this.expect(')');
-    return column;
   }
 
   /** Parses a, t.a or db.t.a. */
@@ -323,8 +280,7 @@ export abstract class FunctionParser extends TypeParser {
   /* ------------------------------------------------------------------ functions with their own syntax */
 
   #cast(start: number): Expression {
-    this.index++;
-    this.expect('(');
+    this.index += 2;
     const operand = this.expression();
     let timeZone: string | undefined;
     if (this.acceptAll('AT', 'TIME', 'ZONE')) {
@@ -333,8 +289,7 @@ export abstract class FunctionParser extends TypeParser {
     }
     this.expect('AS');
     const type = this.castType();
-    this.expect(')');
-    return { kind: 'cast', operand, type, timeZone, start, end: this.end };
+    return { kind: 'cast', operand, type, timeZone, start, end: this.closeParenthesis() };
   }
 
   #convert(start: number): Expression {
@@ -342,13 +297,11 @@ export abstract class FunctionParser extends TypeParser {
     const operand = this.expression();
     if (this.accept('USING')) {
       const charset = this.charsetName();
-      this.expect(')');
-      return { kind: 'convert-using', operand, charset, start, end: this.end };
+      return { kind: 'convert-using', operand, charset, start, end: this.closeParenthesis() };
     }
     this.expect(',');
     const type = this.castType();
-    this.expect(')');
-    return { kind: 'cast', operand, type, timeZone: undefined, start, end: this.end };
+    return { kind: 'cast', operand, type, timeZone: undefined, start, end: this.closeParenthesis() };
   }
 
   /** Parses MOD(a, b) as a % b. */
@@ -357,34 +310,27 @@ export abstract class FunctionParser extends TypeParser {
     const left = this.expression();
     this.expect(',');
     const right = this.expression();
-    this.expect(')');
-    return { kind: 'binary', operator: '%', left, right, start, end: this.end };
+    return { kind: 'binary', operator: '%', left, right, start, end: this.closeParenthesis() };
   }
 
   #char(start: number): CharFunction {
     this.index += 2;
     const args = this.expressionList();
     const charset = this.accept('USING') ? this.charsetName() : undefined;
-    this.expect(')');
-    return { kind: 'char', args, charset, start, end: this.end };
+    return { kind: 'char', args, charset, start, end: this.closeParenthesis() };
   }
 
   #extract(start: number): Expression {
-    this.index++;
-    this.expect('(');
+    this.index += 2;
     const unit = this.intervalUnit();
     this.expect('FROM');
     const operand = this.expression();
-    this.expect(')');
-    return { kind: 'extract', unit, operand, start, end: this.end };
+    return { kind: 'extract', unit, operand, start, end: this.closeParenthesis() };
   }
 
   #trim(start: number): Expression {
-    this.index++;
-    this.expect('(');
-    const side = ({ LEADING: 'leading', TRAILING: 'trailing', BOTH: 'both' } as const)[
-      this.acceptOneOf('LEADING', 'TRAILING', 'BOTH') ?? 'BOTH'
-    ];
+    this.index += 2;
+    const side = this.acceptKeyword('LEADING', 'TRAILING', 'BOTH') ?? 'both';
     const isSided = this.tokens.symbols[this.index - 1] !== '(';
     let remove: Expression | undefined;
     let operand: Expression;
@@ -397,13 +343,11 @@ export abstract class FunctionParser extends TypeParser {
         operand = this.expression();
       }
     }
-    this.expect(')');
-    return { kind: 'trim', side, remove, operand, start, end: this.end };
+    return { kind: 'trim', side, remove, operand, start, end: this.closeParenthesis() };
   }
 
   #position(start: number): Expression {
-    this.index++;
-    this.expect('(');
+    this.index += 2;
     const needle = this.bitExpression();
     this.expect('IN');
     const haystack = this.expression();
@@ -412,70 +356,46 @@ export abstract class FunctionParser extends TypeParser {
   }
 
   #substring(start: number): Expression {
-    this.index++;
-    this.expect('(');
+    this.index += 2;
     const args = [this.expression()];
-    if (this.accept('FROM')) {
-      args.push(this.expression());
-      if (this.accept('FOR')) args.push(this.expression());
-    } else {
-      this.expect(',');
-      args.push(this.expression());
-      if (this.accept(',')) args.push(this.expression());
-    }
-    this.expect(')');
-    return { kind: 'call', schema: undefined, name: 'substring', args, start, end: this.end };
+    const separator = this.expectOneOf('FROM', ',');
+    args.push(this.expression());
+    if (this.accept(separator === 'FROM' ? 'FOR' : ',')) args.push(this.expression());
+    return { kind: 'call', schema: undefined, name: 'substring', args, start, end: this.closeParenthesis() };
   }
 
   /** Parses DATE_ADD(d, INTERVAL n unit) and its relatives. ADDDATE(d, n) adds days. */
   #dateFunction(start: number, name: string, operator: '+' | '-'): Expression {
-    this.index++;
-    this.expect('(');
+    this.index += 2;
     const operand = this.expression();
     this.expect(',');
-    if (!name.endsWith('date') || (this.is('INTERVAL') && !this.isIntervalFunction())) {
-      this.expect('INTERVAL');
-      const amount = this.expression();
-      const unit = this.intervalUnit();
-      this.expect(')');
-      return { kind: 'date-arithmetic', operator, operand, amount, unit, start, end: this.end };
-    }
+    const isInterval = !name.endsWith('date') || (this.is('INTERVAL') && !this.isIntervalFunction());
+    if (isInterval) this.expect('INTERVAL');
     const amount = this.expression();
-    this.expect(')');
-    return { kind: 'date-arithmetic', operator, operand, amount, unit: 'day', start, end: this.end };
+    const unit = isInterval ? this.intervalUnit() : 'day';
+    return { kind: 'date-arithmetic', operator, operand, amount, unit, start, end: this.closeParenthesis() };
   }
 
   protected abstract isIntervalFunction(): boolean;
+  protected abstract closingOf(open: number): number;
 
   #timestampFunction(start: number, name: 'timestampadd' | 'timestampdiff'): Expression {
-    this.index++;
-    this.expect('(');
+    this.index += 2;
     const unit = this.intervalUnit();
     this.expect(',');
     const left = this.expression();
     this.expect(',');
     const right = this.expression();
-    this.expect(')');
-    return { kind: 'timestamp-function', name, unit, left, right, start, end: this.end };
+    return { kind: 'timestamp-function', name, unit, left, right, start, end: this.closeParenthesis() };
   }
 
   /** Parses GET_FORMAT(DATE, 'USA'). The type keyword becomes an upper-case string argument. */
   #getFormat(start: number): Expression {
-    this.index++;
-    this.expect('(');
+    this.index += 2;
     const at = this.start;
     const type = this.expectOneOf('DATE', 'TIME', 'DATETIME', 'TIMESTAMP');
     const value = type === 'TIMESTAMP' ? 'DATETIME' : type;
-    const word: Expression = {
-      kind: 'string',
-      value,
-      national: false,
-      charset: undefined,
-      bytes: undefined,
-      slot: -1,
-      start: at,
-      end: this.end,
-    };
+    const word = stringLiteral(value, undefined, false, -1, at, this.end);
     this.expect(',');
     const locale = this.expression();
     this.expect(')');
@@ -483,36 +403,25 @@ export abstract class FunctionParser extends TypeParser {
   }
 
   #weightString(start: number): Expression {
-    this.index++;
-    this.expect('(');
+    this.index += 2;
     const operand = this.expression();
-    let as: 'char' | 'binary' | undefined;
-    let length: number | undefined;
-    if (this.accept('AS')) {
-      as = this.expectOneOf('CHAR', 'BINARY') === 'CHAR' ? 'char' : 'binary';
-      length = this.optionalLength();
-    }
-    this.expect(')');
-    return { kind: 'weight-string', operand, as, length, start, end: this.end };
+    const as = this.accept('AS') ? this.expectKeyword('CHAR', 'BINARY') : undefined;
+    const length = as && this.optionalLength();
+    return { kind: 'weight-string', operand, as, length, start, end: this.closeParenthesis() };
   }
 
   #jsonValue(start: number): Expression {
-    this.index++;
-    this.expect('(');
+    this.index += 2;
     const document = this.expression();
     this.expect(',');
     const path = this.expression();
     const returning = this.accept('RETURNING') ? this.castType() : undefined;
     const { onEmpty, onError } = this.jsonResponses();
-    this.expect(')');
-    return { kind: 'json-value', document, path, returning, onEmpty, onError, start, end: this.end };
+    return { kind: 'json-value', document, path, returning, onEmpty, onError, start, end: this.closeParenthesis() };
   }
 
   /** Parses the ON EMPTY and ON ERROR clauses of JSON_VALUE and of JSON_TABLE columns. */
-  protected jsonResponses(): {
-    readonly onEmpty: JsonResponse | undefined;
-    readonly onError: JsonResponse | undefined;
-  } {
+  protected jsonResponses(): Pick<JsonValueFunction, 'onEmpty' | 'onError'> {
     let onEmpty: JsonResponse | undefined;
     let onError: JsonResponse | undefined;
     while (this.isAny('NULL', 'ERROR', 'DEFAULT')) {
@@ -525,9 +434,8 @@ export abstract class FunctionParser extends TypeParser {
   }
 
   #jsonResponse(): JsonResponse {
-    const word = this.expectOneOf('NULL', 'ERROR', 'DEFAULT');
-    if (word === 'NULL') return { kind: 'null' };
-    return word === 'ERROR' ? { kind: 'error' } : { kind: 'default', value: this.bitExpression() };
+    const kind = this.expectKeyword('NULL', 'ERROR', 'DEFAULT');
+    return kind === 'default' ? { kind, value: this.bitExpression() } : { kind };
   }
 
   /** Parses the rest of MATCH (a, b) AGAINST (expression mode), after MATCH. */
@@ -538,8 +446,7 @@ export abstract class FunctionParser extends TypeParser {
     this.expect('AGAINST', '(');
     const against = this.bitExpression();
     const mode = this.#matchMode();
-    this.expect(')');
-    return { kind: 'match', columns, against, mode, start, end: this.end };
+    return { kind: 'match', columns, against, mode, start, end: this.closeParenthesis() };
   }
 
   #matchMode(): MatchAgainst['mode'] {
@@ -553,8 +460,7 @@ export abstract class FunctionParser extends TypeParser {
   /* ------------------------------------------------------------------ aggregates and windows */
 
   #aggregate(start: number, name: AggregateName): AggregateFunction {
-    this.index++;
-    this.expect('(');
+    this.index += 2;
     const distinct = this.acceptOneOf('DISTINCT', 'DISTINCTROW') !== undefined;
     if (!distinct) this.accept('ALL');
     const args = name === 'count' && !distinct && this.accept('*') ? [] : this.expressionList();
@@ -562,20 +468,13 @@ export abstract class FunctionParser extends TypeParser {
     let separator: string | undefined;
     if (name === 'group_concat') {
       if (this.acceptAll('ORDER', 'BY')) orderBy = this.orderItems();
-      if (this.accept('SEPARATOR')) separator = this.#separator();
+      if (this.accept('SEPARATOR')) separator = this.textOrBytes();
     } else if (args.length > 1 && !(distinct || name === 'json_objectagg' || name.startsWith('approx_'))) {
       throw this.unexpected();
     }
     this.expect(')');
     const over = this.is('OVER') ? this.#over() : undefined;
     return { kind: 'aggregate', name, distinct, args, orderBy, separator, over, start, end: this.end };
-  }
-
-  #separator(): string {
-    const literal = this.literal();
-    if (literal?.kind === 'string') return literal.value;
-    if (literal?.kind === 'bytes') return Buffer.from(literal.bytes).toString('utf8');
-    throw this.unexpected();
   }
 
   #windowFunction(start: number, name: WindowFunctionName): WindowFunction {
@@ -588,12 +487,8 @@ export abstract class FunctionParser extends TypeParser {
     this.expect(')');
     let fromLast = false;
     if (name === 'nth_value' && this.accept('FROM')) fromLast = this.expectOneOf('FIRST', 'LAST') === 'LAST';
-    let nulls: 'respect' | 'ignore' | undefined;
-    const treatment = this.acceptOneOf('RESPECT', 'IGNORE');
-    if (treatment !== undefined) {
-      this.expect('NULLS');
-      nulls = treatment === 'RESPECT' ? 'respect' : 'ignore';
-    }
+    const nulls = this.acceptKeyword('RESPECT', 'IGNORE');
+    if (nulls !== undefined) this.expect('NULLS');
     const over = this.#over();
     return { kind: 'window-function', name, args, nulls, fromLast, over, start, end: this.end };
   }

@@ -24,7 +24,7 @@ export {
 } from './parse.ts';
 export { PLACEMENT_COUNTS, PLACEMENT_TEXTS } from './placement-names.ts';
 export type { PlainValue } from './plain-rows.ts';
-export { groupByText, printExpression, printQuery, printStatement } from './print.ts';
+export { groupByText, printExpression, printQuery } from './print.ts';
 export { isSameUnion } from './query/unions.ts';
 export {
   escapeQuotes,
@@ -45,6 +45,6 @@ export { DEFAULT_PARSER_MODE, type ParserMode } from './sql-mode.ts';
 export type * from './statement.ts';
 export { statementSource, withDecidedComments, withoutVersionedComments } from './statement-source.ts';
 export { nestingTooDeep } from './syntax-error.ts';
-export { plainQuery, plainSelect, queryOf } from './synthetic-query.ts';
+export { plainColumn, plainQuery, plainSelect, queryOf } from './synthetic-query.ts';
 export { withoutSecrets } from './url-secrets.ts';
 export { nodesOfKind, treeNodes } from './walk.ts';

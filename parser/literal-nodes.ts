@@ -3,17 +3,17 @@
  * with parameters (see `normalize.ts`), or −1 if it has no such number.
  */
 
+import { sqlErrors } from '../engine/index.ts';
 import type { BytesLiteral, Literal, StringLiteral } from './ast.ts';
 import { digitBytes, integerValue } from './literal-text.ts';
 import { decodeSource, isWellFormed, sourceBytes } from './source.ts';
-import { illegalDouble } from './syntax-error.ts';
 import { TOKEN } from './tokens.ts';
 
 /** Creates a numeric literal. `type` is its token type. Throws error 1367 if the value overflows a double. */
 export function numberLiteral(source: string, type: number, slot: number, start: number, end: number): Literal {
   const text = source.slice(start, end);
   if (type === TOKEN.decimal) return { kind: 'decimal', text, slot, start, end };
-  if (type === TOKEN.float && !Number.isFinite(Number(text))) throw illegalDouble(text);
+  if (type === TOKEN.float && !Number.isFinite(Number(text))) throw sqlErrors.illegalValueForType('double', text);
   if (type === TOKEN.float) return { kind: 'float', value: Number(text), text, slot, start, end };
   const value = integerValue(text);
   if (value === undefined) return { kind: 'decimal', text, slot, start, end };

@@ -1,5 +1,6 @@
 /** Parses literals, `?` placeholders and variables. */
 
+import { sqlErrors } from '../engine/index.ts';
 import type {
   BytesLiteral,
   Expression,
@@ -18,7 +19,6 @@ import { bytesLiteral, numberLiteral, stringLiteral } from './literal-nodes.ts';
 import { unquoteString, variableName } from './literal-text.ts';
 import { decodeSource } from './source.ts';
 import type { ParserMode } from './sql-mode.ts';
-import { tooManyPlaceholders } from './syntax-error.ts';
 import { TokenReader } from './token-reader.ts';
 import { TOKEN, type TokenList } from './tokens.ts';
 
@@ -135,13 +135,13 @@ export class LiteralParser extends TokenReader {
 
   #bytes(start: number, charset: string | undefined): BytesLiteral {
     const notation = this.type === TOKEN.hex ? 'hex' : 'bit';
-    const text = this.source.slice(this.start, this.tokens.ends[this.index]!);
+    const text = this.tokenText;
     this.index++;
     return bytesLiteral(text, notation, charset, start, this.end);
   }
 
   #parameter(start: number): ParameterMarker {
-    if (this.#parameterCount >= MAX_PARAMETERS) throw tooManyPlaceholders();
+    if (this.#parameterCount >= MAX_PARAMETERS) throw sqlErrors.psManyParam();
     this.index++;
     return { kind: 'parameter', index: this.#parameterCount++, start, end: this.end };
   }
@@ -194,12 +194,11 @@ export class LiteralParser extends TokenReader {
    * SET GLOBAL x.
    */
   protected variableScope(follow: '.' | undefined): VariableScope | undefined {
-    const scopes = { GLOBAL: 'global', SESSION: 'session', LOCAL: 'session', PERSIST: 'persist' } as const;
     if (follow !== undefined ? !this.peekIs(1, follow) : !this.isIdentifier(1)) return undefined;
-    const word = this.acceptOneOf('GLOBAL', 'SESSION', 'LOCAL', 'PERSIST', 'PERSIST_ONLY');
+    const word = this.acceptKeyword('GLOBAL', 'SESSION', 'LOCAL', 'PERSIST', 'PERSIST_ONLY');
     if (word === undefined) return undefined;
     if (follow !== undefined) this.expect(follow);
-    return word === 'PERSIST_ONLY' ? 'persist_only' : scopes[word];
+    return word === 'local' ? 'session' : word;
   }
 
   /** Parses name or component.name, and returns it in lower case. */

@@ -74,8 +74,8 @@ export abstract class MaintenanceParser extends ReplicationParser {
 
   /** Parses an optional UPDATE HISTOGRAM ON a, b WITH n BUCKETS or DROP HISTOGRAM ON a. */
   #histogram(): AnalyzeTable['histogram'] {
-    if (!this.isAny('UPDATE', 'DROP')) return undefined;
-    const action = this.expectOneOf('UPDATE', 'DROP') === 'UPDATE' ? 'update' : 'drop';
+    const action = this.acceptKeyword('UPDATE', 'DROP');
+    if (action === undefined) return undefined;
     this.expect('HISTOGRAM', 'ON');
     const columns = this.identifierList();
     if (action === 'drop') return { action, columns };
@@ -105,8 +105,7 @@ export abstract class MaintenanceParser extends ReplicationParser {
   /** Parses CHECK, OPTIMIZE, REPAIR or CHECKSUM TABLE. */
   protected tableMaintenance(): UtilityStatement {
     const { start } = this;
-    const word = this.expectOneOf('CHECK', 'OPTIMIZE', 'REPAIR', 'CHECKSUM');
-    const operations = { CHECK: 'check', OPTIMIZE: 'optimize', REPAIR: 'repair', CHECKSUM: 'checksum' } as const;
+    const operation = this.expectKeyword('CHECK', 'OPTIMIZE', 'REPAIR', 'CHECKSUM');
     const isLocal = this.#isLocal();
     this.expectOneOf('TABLE', 'TABLES');
     const tables = this.tableNames();
@@ -119,7 +118,7 @@ export abstract class MaintenanceParser extends ReplicationParser {
         options.push(option.toLowerCase());
       }
     }
-    return { kind: 'table-maintenance', isLocal, operation: operations[word], tables, options, start, end: this.end };
+    return { kind: 'table-maintenance', isLocal, operation, tables, options, start, end: this.end };
   }
 
   /**
@@ -145,9 +144,7 @@ export abstract class MaintenanceParser extends ReplicationParser {
   }
 
   #namesOr(word: 'ALL' | 'PRIMARY'): void {
-    this.expect('(');
-    if (!this.is(')')) this.commaList(() => this.accept(word) || this.identifier());
-    this.expect(')');
+    this.listInParentheses(() => this.accept(word) || this.identifier(), 'may be empty');
   }
 
   protected flush(): FlushStatement {
@@ -303,8 +300,8 @@ export abstract class MaintenanceParser extends ReplicationParser {
   protected split(): SplitStatement {
     const { start } = this;
     this.expect('SPLIT');
-    if (this.acceptAll('REGION', 'FOR')) this.accept('PARTITION');
-    else this.accept('PARTITION');
+    this.acceptAll('REGION', 'FOR');
+    this.accept('PARTITION');
     this.expect('TABLE');
     const table = this.tableName();
     const partitions = this.partitionList();
@@ -325,10 +322,6 @@ export abstract class MaintenanceParser extends ReplicationParser {
   }
 
   #splitRow(): Expression[] {
-    this.expect('(');
-    if (this.accept(')')) return [];
-    const row = this.expressionList();
-    this.expect(')');
-    return row;
+    return this.listInParentheses(() => this.expression(), 'may be empty');
   }
 }

@@ -1,5 +1,6 @@
 /** The entry points of the parser: parse one statement, a sequence of statements, or an expression. */
 
+import { sqlErrors } from '../engine/index.ts';
 import type { Expression } from './ast.ts';
 import { tokenize, tokenizeToRun } from './lexer.ts';
 import type { SlotPositions } from './literal-parser.ts';
@@ -7,8 +8,8 @@ import { sourceOf } from './source.ts';
 import { DEFAULT_PARSER_MODE, type ParserMode } from './sql-mode.ts';
 import type { Statement } from './statement.ts';
 import { StatementParser } from './statement-parser.ts';
-import { emptyQuery, syntaxError } from './syntax-error.ts';
-import { TOKEN, type TokenList } from './tokens.ts';
+import { syntaxError } from './syntax-error.ts';
+import { TOKEN } from './tokens.ts';
 
 export interface ParseOptions {
   /** The session's sql_mode. By default, none of the flags that affect parsing is set. */
@@ -53,7 +54,7 @@ export function parse(text: Uint8Array | string, options: ParseOptions = {}): St
 export function parseMeasured(text: Uint8Array | string, options: ParseOptions): MeasuredStatement {
   const source = sourceOf(text);
   const { statement, next, memoryBytes } = parseSource(source, 0, options);
-  if (statement === undefined) throw emptyQuery();
+  if (statement === undefined) throw sqlErrors.emptyQuery();
   expectNothing(source, next, options);
   return { statement, memoryBytes };
 }
@@ -86,7 +87,7 @@ function parseSource(source: string, from: number, options: ParseOptions): Parse
       ? tokenizeToRun(source, from, mode, options.maxMemoryBytes)
       : tokenize(source, from, mode, options.acceptsParameters, options.maxMemoryBytes);
   if (tokens.types[0] === TOKEN.end) return parseNothing(source, from, tokens.statementEnd);
-  const statement = parseTokens(tokens, mode, options);
+  const statement = new StatementParser(tokens, mode, options.literalSlots).wholeStatement();
   const { statementEnd: end, nextStatement: next, memoryBytes } = tokens;
   return { statement, end, next: isLeftOver(source, next) ? source.length : next, memoryBytes };
 }
@@ -105,10 +106,6 @@ function isLeftOver(source: string, from: number): boolean {
     if (char !== 0x3b && char !== 0x20 && (char < 0x09 || char > 0x0d)) return false;
   }
   return true;
-}
-
-function parseTokens(tokens: TokenList, mode: ParserMode, options: ParseOptions): Statement {
-  return new StatementParser(tokens, mode, options.literalSlots).wholeStatement();
 }
 
 /** Checks that only comments, white space and trailing semicolons follow a statement, as MySQL does. */

@@ -4,8 +4,6 @@ import type { PlacementOption, PlacementPolicyStatement } from './ast-utility.ts
 import { PLACEMENT_COUNTS, PLACEMENT_TEXTS } from './placement-names.ts';
 import { TransactionParser } from './transaction-parser.ts';
 
-const ACTIONS = { CREATE: 'create', ALTER: 'alter', DROP: 'drop' } as const;
-
 export abstract class PlacementParser extends TransactionParser {
   protected get isPlacement(): boolean {
     if (!this.isAny('CREATE', 'ALTER', 'DROP')) return false;
@@ -14,7 +12,7 @@ export abstract class PlacementParser extends TransactionParser {
 
   protected placementStatement(): PlacementPolicyStatement {
     const { start } = this;
-    const action = ACTIONS[this.expectOneOf('CREATE', 'ALTER', 'DROP')];
+    const action = this.expectKeyword('CREATE', 'ALTER', 'DROP');
     const orReplace = action === 'create' && this.acceptAll('OR', 'REPLACE');
     this.expect('PLACEMENT', 'POLICY');
     const isConditional = action === 'create' ? this.ifNotExists() : this.ifExists();
@@ -32,7 +30,7 @@ export abstract class PlacementParser extends TransactionParser {
   }
 
   #option(): PlacementOption {
-    const word = this.isIdentifier() ? this.source.slice(this.start, this.tokens.ends[this.index]).toUpperCase() : '';
+    const word = this.isIdentifier() ? this.tokenText.toUpperCase() : '';
     const text = PLACEMENT_TEXTS.find((name) => name === word);
     const count = PLACEMENT_COUNTS.find((name) => name === word);
     if (text === undefined && count === undefined) throw this.unexpected();

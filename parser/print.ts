@@ -1,14 +1,11 @@
-/** Prints queries and DML statements as SQL text. See `print-expression.ts` for the guarantees. */
+/** Prints queries as SQL text. See `print-expression.ts` for the guarantees. */
 
 import { assertNever } from '../base/index.ts';
 import type {
-  Assignment,
-  Delete,
   Expression,
   GroupBy,
   Hint,
   Identifier,
-  Insert,
   IntoClause,
   JsonTableColumn,
   Limit,
@@ -19,7 +16,6 @@ import type {
   Select,
   SelectItem,
   TableReference,
-  Update,
   WithClause,
 } from './ast.ts';
 import { ExpressionPrinter, printDataType, printIdentifier, printTableName } from './print-expression.ts';
@@ -29,21 +25,6 @@ const expressions = new ExpressionPrinter(printQuery);
 
 export function printExpression(expression: Expression): string {
   return expressions.print(expression);
-}
-
-export function printStatement(statement: QueryExpression | Insert | Update | Delete): string {
-  switch (statement.kind) {
-    case 'query':
-      return printQuery(statement);
-    case 'insert':
-      return printInsert(statement);
-    case 'update':
-      return printUpdate(statement);
-    case 'delete':
-      return printDelete(statement);
-    default:
-      return assertNever(statement);
-  }
 }
 
 /* ------------------------------------------------------------------ queries */
@@ -57,7 +38,7 @@ export function printQuery(query: QueryExpression): string {
   return `${withClause}${printBody(query.body)}${order}${printLimit(query.limit)}${locking}${into}`;
 }
 
-function printWith(clause: WithClause | undefined): string {
+export function printWith(clause: WithClause | undefined): string {
   if (clause === undefined) return '';
   const tables = clause.tables.map(
     (table) => `${printIdentifier(table.name)}${columnList(table.columns)} as (${printQuery(table.query)})`,
@@ -65,7 +46,7 @@ function printWith(clause: WithClause | undefined): string {
   return `with ${clause.recursive ? 'recursive ' : ''}${tables.join(', ')} `;
 }
 
-function columnList(columns: readonly Identifier[]): string {
+export function columnList(columns: readonly Identifier[]): string {
   return columns.length === 0 ? '' : ` (${columns.map(printIdentifier).join(', ')})`;
 }
 
@@ -125,7 +106,7 @@ export function groupByText(
   return `grouping sets(${sets.map((set) => `(${set.map((at) => texts[at]).join(comma)})`).join(comma)})`;
 }
 
-function printHints(hints: readonly Hint[]): string {
+export function printHints(hints: readonly Hint[]): string {
   return `/*+ ${hints.map((hint) => (hint.argument === '' ? hint.name : `${hint.name}(${hint.argument})`)).join(' ')} */`;
 }
 
@@ -136,7 +117,7 @@ function printItem(item: SelectItem): string {
 }
 
 /** Keeps the source order of offset and count, which determines the numbering of `?` placeholders. */
-function printLimit(limit: Limit | undefined): string {
+export function printLimit(limit: Limit | undefined): string {
   if (limit === undefined) return '';
   const count = expressions.print(limit.count);
   if (limit.offset === undefined) return ` limit ${count}`;
@@ -193,7 +174,7 @@ function printOutfile(into: Extract<IntoClause, { readonly kind: 'outfile' }>): 
 
 /* ------------------------------------------------------------------ tables */
 
-function printReference(reference: TableReference): string {
+export function printReference(reference: TableReference): string {
   switch (reference.kind) {
     case 'table': {
       const parts = [printTableName(reference.table)];
@@ -257,59 +238,4 @@ function printJsonColumn(column: JsonTableColumn): string {
     default:
       return assertNever(column);
   }
-}
-
-/* ------------------------------------------------------------------ data manipulation */
-
-function printAssignments(assignments: readonly Assignment[]): string {
-  return assignments
-    .map((assignment) => `${expressions.column(assignment.column)} = ${expressions.print(assignment.value)}`)
-    .join(', ');
-}
-
-function printInsert(insert: Insert): string {
-  const parts: string[] = [insert.replace ? 'replace' : 'insert'];
-  if (insert.hints.length > 0) parts.push(printHints(insert.hints));
-  if (insert.priority !== undefined)
-    parts.push(insert.priority === 'delayed' ? 'delayed' : `${insert.priority}_priority`);
-  if (insert.ignore) parts.push('ignore');
-  parts.push('into', printTableName(insert.table));
-  if (insert.partitions.length > 0) parts.push(`partition${columnList(insert.partitions)}`);
-  if (insert.columns !== undefined)
-    parts.push(`(${insert.columns.map((column) => expressions.column(column)).join(', ')})`);
-  if (insert.source.kind === 'query') parts.push(printQuery(insert.source.query));
-  else parts.push(`values ${insert.source.rows.map((row) => `(${expressions.list(row)})`).join(', ')}`);
-  if (insert.rowAlias !== undefined) {
-    parts.push(`as ${printIdentifier(insert.rowAlias.name)}${columnList(insert.rowAlias.columns)}`);
-  }
-  if (insert.onDuplicateKeyUpdate.length > 0) {
-    parts.push(`on duplicate key update ${printAssignments(insert.onDuplicateKeyUpdate)}`);
-  }
-  return parts.join(' ');
-}
-
-function printTail(statement: Update | Delete): string {
-  const where = statement.where === undefined ? '' : ` where ${expressions.print(statement.where)}`;
-  const order = statement.orderBy.length === 0 ? '' : ` order by ${expressions.order(statement.orderBy)}`;
-  return `${where}${order}${printLimit(statement.limit)}`;
-}
-
-function printUpdate(update: Update): string {
-  const parts = [`${printWith(update.with)}update`];
-  if (update.hints.length > 0) parts.push(printHints(update.hints));
-  if (update.lowPriority) parts.push('low_priority');
-  if (update.ignore) parts.push('ignore');
-  parts.push(update.tables.map(printReference).join(', '), 'set', printAssignments(update.assignments));
-  return `${parts.join(' ')}${printTail(update)}`;
-}
-
-function printDelete(statement: Delete): string {
-  const parts = [`${printWith(statement.with)}delete`];
-  if (statement.hints.length > 0) parts.push(printHints(statement.hints));
-  if (statement.lowPriority) parts.push('low_priority');
-  if (statement.quick) parts.push('quick');
-  if (statement.ignore) parts.push('ignore');
-  if (statement.targets !== undefined) parts.push(statement.targets.map(printTableName).join(', '));
-  parts.push('from', statement.from.map(printReference).join(', '));
-  return `${parts.join(' ')}${printTail(statement)}`;
 }

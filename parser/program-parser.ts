@@ -13,6 +13,7 @@ import type {
   EventDefinition,
   EventSchedule,
   HandlerCondition,
+  IfStatement,
   LoopStatement,
   ProgramDefinition,
   RoutineCharacteristics,
@@ -23,10 +24,10 @@ import type {
 import { BindingParser } from './binding-parser.ts';
 import { tokenizeNextStatement } from './lexer.ts';
 import type { Statement } from './statement.ts';
+import type { Mutable } from './token-reader.ts';
 import { TOKEN } from './tokens.ts';
 
 type ProgramType = 'procedure' | 'function' | 'trigger' | 'event';
-type Changeable<T> = { -readonly [K in keyof T]: T[K] };
 
 const CONTAINER_ENDS = ['END', 'ELSE', 'ELSEIF', 'WHEN', 'UNTIL'] as const;
 
@@ -71,14 +72,13 @@ export abstract class ProgramParser extends BindingParser {
   }
 
   #parameter(type: 'procedure' | 'function'): RoutineParameter {
-    const word = type === 'procedure' ? this.acceptOneOf('IN', 'OUT', 'INOUT') : undefined;
-    const modes = { IN: 'in', OUT: 'out', INOUT: 'inout' } as const;
+    const word = type === 'procedure' ? this.acceptKeyword('IN', 'OUT', 'INOUT') : undefined;
     const name = this.identifier();
-    return { mode: word === undefined ? 'in' : modes[word], name, type: this.dataType() };
+    return { mode: word ?? 'in', name, type: this.dataType() };
   }
 
   protected routineCharacteristics(): RoutineCharacteristics {
-    const found: Changeable<RoutineCharacteristics> = {
+    const found: Mutable<RoutineCharacteristics> = {
       comment: undefined,
       deterministic: undefined,
       dataAccess: undefined,
@@ -101,14 +101,12 @@ export abstract class ProgramParser extends BindingParser {
 
   #trigger(): TriggerDefinition {
     const time = this.expectOneOf('BEFORE', 'AFTER') === 'BEFORE' ? 'before' : 'after';
-    const events = { INSERT: 'insert', UPDATE: 'update', DELETE: 'delete' } as const;
-    const event = events[this.expectOneOf('INSERT', 'UPDATE', 'DELETE')];
+    const event = this.expectKeyword('INSERT', 'UPDATE', 'DELETE');
     this.expect('ON');
     const table = this.tableName();
     this.expect('FOR', 'EACH', 'ROW');
-    const word = this.acceptOneOf('FOLLOWS', 'PRECEDES');
-    const kind = word === 'FOLLOWS' ? 'follows' : 'precedes';
-    const order = word === undefined ? undefined : ({ kind, trigger: this.identifier() } as const);
+    const kind = this.acceptKeyword('FOLLOWS', 'PRECEDES');
+    const order = kind && { kind, trigger: this.identifier() };
     return { kind: 'trigger', time, event, table, order, ...this.#body() };
   }
 
@@ -206,19 +204,14 @@ export abstract class ProgramParser extends BindingParser {
       case 'REPEAT':
         return this.#loop(undefined);
       case 'LEAVE':
-      case 'ITERATE': {
-        const kind = this.expectOneOf('LEAVE', 'ITERATE') === 'LEAVE' ? 'leave' : 'iterate';
-        return { kind, label: this.identifier(), start, end: this.end };
-      }
+      case 'ITERATE':
+        return { kind: this.expectKeyword('LEAVE', 'ITERATE'), label: this.identifier(), start, end: this.end };
       case 'RETURN':
         this.index++;
         return { kind: 'return', value: this.expression(), start, end: this.end };
       case 'OPEN':
-        this.index++;
-        return { kind: 'open', cursor: this.identifier(), start, end: this.end };
       case 'CLOSE':
-        this.index++;
-        return { kind: 'close', cursor: this.identifier(), start, end: this.end };
+        return { kind: this.expectKeyword('OPEN', 'CLOSE'), cursor: this.identifier(), start, end: this.end };
       case 'FETCH':
         return this.#fetch();
       default:
@@ -229,8 +222,7 @@ export abstract class ProgramParser extends BindingParser {
   #labelled(): BodyStatement {
     const label = this.identifier();
     this.expect(':');
-    const statement = this.is('BEGIN') ? this.#block(label) : this.#loop(label);
-    return statement;
+    return this.is('BEGIN') ? this.#block(label) : this.#loop(label);
   }
 
   /** Parses the optional label after END, which must match the opening label. */
@@ -256,32 +248,29 @@ export abstract class ProgramParser extends BindingParser {
 
   #if(): BodyStatement {
     const { start } = this;
-    const branches: BodyBranch[] = [];
     this.expect('IF');
+    return { kind: 'if', ...this.#branches('ELSEIF', 'IF'), start, end: this.end };
+  }
+
+  /** Parses an IF or CASE statement from its first condition to its end. */
+  #branches(next: 'ELSEIF' | 'WHEN', last: 'IF' | 'CASE'): Pick<IfStatement, 'branches' | 'otherwise'> {
+    const branches: BodyBranch[] = [];
     do {
       const when = this.expression();
       this.expect('THEN');
       branches.push({ when, statements: this.#someStatements() });
-    } while (this.accept('ELSEIF'));
+    } while (this.accept(next));
     const otherwise = this.accept('ELSE') ? this.#someStatements() : undefined;
-    this.expect('END', 'IF');
-    return { kind: 'if', branches, otherwise, start, end: this.end };
+    this.expect('END', last);
+    return { branches, otherwise };
   }
 
   #case(): BodyStatement {
     const { start } = this;
     this.expect('CASE');
     const operand: Expression | undefined = this.is('WHEN') ? undefined : this.expression();
-    const branches: BodyBranch[] = [];
-    while (this.accept('WHEN')) {
-      const when = this.expression();
-      this.expect('THEN');
-      branches.push({ when, statements: this.#someStatements() });
-    }
-    if (branches.length === 0) throw this.unexpected();
-    const otherwise = this.accept('ELSE') ? this.#someStatements() : undefined;
-    this.expect('END', 'CASE');
-    return { kind: 'case-statement', operand, branches, otherwise, start, end: this.end };
+    this.expect('WHEN');
+    return { kind: 'case-statement', operand, ...this.#branches('WHEN', 'CASE'), start, end: this.end };
   }
 
   #loop(label: Identifier | undefined): LoopStatement {
@@ -315,14 +304,13 @@ export abstract class ProgramParser extends BindingParser {
   /* ------------------------------------------------------------------ DECLARE */
 
   #declaration(): Declaration {
-    const handler = this.acceptOneOf('CONTINUE', 'EXIT');
-    if (handler !== undefined && this.accept('HANDLER')) {
+    const action = this.acceptKeyword('CONTINUE', 'EXIT');
+    if (action !== undefined && this.accept('HANDLER')) {
       this.expect('FOR');
       const conditions = this.commaList(() => this.#handlerCondition());
-      const action = handler === 'CONTINUE' ? 'continue' : 'exit';
       return { kind: 'handler', action, conditions, body: this.#bodyStatement() };
     }
-    if (handler !== undefined) this.index--;
+    if (action !== undefined) this.index--;
     const names = this.identifierList();
     const [name] = names;
     if (names.length === 1 && name !== undefined) {

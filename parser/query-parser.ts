@@ -1,5 +1,6 @@
 /** Parses queries: SELECT, set operations, WITH, VALUES, TABLE, table references and windows. */
 
+import { sqlErrors } from '../engine/index.ts';
 import type {
   BaseTable,
   CommonTableExpression,
@@ -38,8 +39,8 @@ import { JoinChain, type JoinOperator } from './query/join-chain.ts';
 import { isSameUnion } from './query/unions.ts';
 import { nameOfAlias, resultName } from './result-name.ts';
 import { decodeSource } from './source.ts';
-import { derivedTableNeedsAlias, misplacedInto, nestingTooDeep, repeatedInto, wrongUsage } from './syntax-error.ts';
-import type { TokenSymbol } from './token-reader.ts';
+import { misplacedInto, nestingTooDeep, repeatedInto } from './syntax-error.ts';
+import type { Mutable, TokenSymbol } from './token-reader.ts';
 import { TOKEN } from './tokens.ts';
 
 const INTERSECT_LEVEL = 2;
@@ -51,7 +52,6 @@ const AFTER_TABLE = [
 const AFTER_ALIAS = [
   ...AFTER_TABLE, '}', 'USE', 'IGNORE', 'FORCE', 'TABLESAMPLE', 'EXCEPT', 'INTERSECT', 'LOCK', 'WITH', 'PARTITION',
 ] as const; // biome-ignore format: a list of words
-const SET_OPERATORS = { INTERSECT: 'intersect', UNION: 'union', EXCEPT: 'except' } as const;
 const UNION_LEVEL = 1;
 
 /** The SELECT options that do not affect the result. */
@@ -63,6 +63,15 @@ const IDLE_OPTIONS = [
   'SQL_NO_CACHE',
   'SQL_CACHE',
 ] as const;
+
+export const DEFAULT_FORMAT: DataFormat = {
+  fieldsTerminatedBy: undefined,
+  fieldsEnclosedBy: undefined,
+  fieldsOptionallyEnclosed: false,
+  fieldsEscapedBy: undefined,
+  linesStartingBy: undefined,
+  linesTerminatedBy: undefined,
+};
 
 export class QueryParser extends ExpressionParser {
   /** An INTO clause that appeared before FROM, until the enclosing query takes it. */
@@ -125,7 +134,7 @@ export class QueryParser extends ExpressionParser {
       if (level < minimum) return left;
       if (this.#takeEarlyInto() !== undefined || (left.kind === 'query' && left.into !== undefined))
         throw misplacedInto();
-      const operator = SET_OPERATORS[this.expectOneOf('INTERSECT', 'UNION', 'EXCEPT')];
+      const operator = this.expectKeyword('INTERSECT', 'UNION', 'EXCEPT');
       const all = this.accept('ALL');
       if (!all) this.accept('DISTINCT');
       const right = this.#setOperations(level + 1);
@@ -176,18 +185,19 @@ export class QueryParser extends ExpressionParser {
   #values(start: number): QueryBody {
     this.expect('VALUES');
     const rows = this.commaList(() => {
-      this.expect('ROW', '(');
-      const row = this.is(')') ? [] : this.rowValues();
-      this.expect(')');
-      return row;
+      this.expect('ROW');
+      return this.rowValues();
     });
     return { kind: 'values', rows, start, end: this.end };
   }
 
-  /** Parses the values of one row, each of which may be DEFAULT. */
+  /** Parses the parenthesised values of one row, each of which may be DEFAULT. */
   protected rowValues(): Expression[] {
+    this.expect('(');
+    if (this.accept(')')) return [];
     const values = [this.valueOrDefault()];
     while (this.accept(',')) values.push(this.valueOrDefault());
+    this.expect(')');
     return values;
   }
 
@@ -246,7 +256,7 @@ export class QueryParser extends ExpressionParser {
       else if (this.accept('ALL')) all = true;
       else {
         const option = this.symbol === '' ? undefined : this.acceptOneOf(...IDLE_OPTIONS);
-        if (all && distinct) throw wrongUsage('ALL', 'DISTINCT');
+        if (all && distinct) throw sqlErrors.wrongUsage('ALL', 'DISTINCT');
         if (option === undefined) return { distinct, straightJoin, calcFoundRows, options };
         options.push(option.toLowerCase());
       }
@@ -395,56 +405,34 @@ export class QueryParser extends ExpressionParser {
 
   /** Parses an optional `FORMAT name` or `FORMAT 'name'`. Any other format is a syntax error. */
   protected acceptFormat(name: string): boolean {
-    if (!this.is('FORMAT')) return false;
-    this.index++;
-    if (this.#isNamed(name)) {
-      this.index++;
-      return true;
-    }
+    if (!this.accept('FORMAT')) return false;
+    if (this.identifierOrText().toLowerCase() === name) return true;
+    this.index--;
     throw this.unexpected();
-  }
-
-  #isNamed(name: string): boolean {
-    const { index } = this;
-    const isSame = this.identifierOrText().toLowerCase() === name;
-    this.index = index;
-    return isSame;
   }
 
   /** Parses the FIELDS and LINES clauses of LOAD DATA and INTO OUTFILE. */
   protected dataFormat(): DataFormat {
-    let fieldsTerminatedBy: string | undefined;
-    let fieldsEnclosedBy: string | undefined;
-    let fieldsOptionallyEnclosed = false;
-    let fieldsEscapedBy: string | undefined;
-    let linesStartingBy: string | undefined;
-    let linesTerminatedBy: string | undefined;
+    const format: Mutable<DataFormat> = { ...DEFAULT_FORMAT };
     if (this.acceptOneOf('FIELDS', 'COLUMNS') !== undefined) {
       for (;;) {
-        if (this.acceptAll('TERMINATED', 'BY')) fieldsTerminatedBy = this.literalText();
+        if (this.acceptAll('TERMINATED', 'BY')) format.fieldsTerminatedBy = this.literalText();
         else if (this.acceptAll('OPTIONALLY', 'ENCLOSED', 'BY')) {
-          fieldsOptionallyEnclosed = true;
-          fieldsEnclosedBy = this.literalText();
-        } else if (this.acceptAll('ENCLOSED', 'BY')) fieldsEnclosedBy = this.literalText();
-        else if (this.acceptAll('ESCAPED', 'BY')) fieldsEscapedBy = this.literalText();
+          format.fieldsOptionallyEnclosed = true;
+          format.fieldsEnclosedBy = this.literalText();
+        } else if (this.acceptAll('ENCLOSED', 'BY')) format.fieldsEnclosedBy = this.literalText();
+        else if (this.acceptAll('ESCAPED', 'BY')) format.fieldsEscapedBy = this.literalText();
         else break;
       }
     }
     if (this.accept('LINES')) {
       for (;;) {
-        if (this.acceptAll('STARTING', 'BY')) linesStartingBy = this.literalText();
-        else if (this.acceptAll('TERMINATED', 'BY')) linesTerminatedBy = this.literalText();
+        if (this.acceptAll('STARTING', 'BY')) format.linesStartingBy = this.literalText();
+        else if (this.acceptAll('TERMINATED', 'BY')) format.linesTerminatedBy = this.literalText();
         else break;
       }
     }
-    return {
-      fieldsTerminatedBy,
-      fieldsEnclosedBy,
-      fieldsOptionallyEnclosed,
-      fieldsEscapedBy,
-      linesStartingBy,
-      linesTerminatedBy,
-    };
+    return format;
   }
 
   /** Parses a string, or a hex or bit literal as a string. */
@@ -474,9 +462,7 @@ export class QueryParser extends ExpressionParser {
   }
 
   #frame(): WindowFrame {
-    const unit = ({ ROWS: 'rows', RANGE: 'range', GROUPS: 'groups' } as const)[
-      this.expectOneOf('ROWS', 'RANGE', 'GROUPS')
-    ];
+    const unit = this.expectKeyword('ROWS', 'RANGE', 'GROUPS');
     if (!this.accept('BETWEEN'))
       return { unit, start: this.#frameBound(), end: undefined, exclusion: this.#exclusion() };
     const start = this.#frameBound();
@@ -486,15 +472,11 @@ export class QueryParser extends ExpressionParser {
 
   #frameBound(): FrameBound {
     if (this.acceptAll('CURRENT', 'ROW')) return { kind: 'current-row' };
-    if (this.accept('UNBOUNDED')) {
-      const preceding = this.expectOneOf('PRECEDING', 'FOLLOWING') === 'PRECEDING';
-      return { kind: preceding ? 'unbounded-preceding' : 'unbounded-following' };
-    }
+    if (this.accept('UNBOUNDED')) return { kind: `unbounded-${this.expectKeyword('PRECEDING', 'FOLLOWING')}` };
     const isInterval = this.accept('INTERVAL');
     const value = isInterval ? this.expression() : this.#frameValue();
     const unit = isInterval ? this.intervalUnit() : undefined;
-    const preceding = this.expectOneOf('PRECEDING', 'FOLLOWING') === 'PRECEDING';
-    return { kind: preceding ? 'preceding' : 'following', value, unit };
+    return { kind: this.expectKeyword('PRECEDING', 'FOLLOWING'), value, unit };
   }
 
   /** Parses a numeric literal or a `?` placeholder. */
@@ -562,10 +544,8 @@ export class QueryParser extends ExpressionParser {
   #joinOperator(): JoinOperator | undefined {
     switch (this.symbol) {
       case 'JOIN':
-        this.index++;
-        return { type: 'inner', natural: false };
       case 'INNER':
-        this.index++;
+        this.accept('INNER');
         this.expect('JOIN');
         return { type: 'inner', natural: false };
       case 'CROSS':
@@ -592,7 +572,7 @@ export class QueryParser extends ExpressionParser {
   }
 
   #outerJoin(natural: boolean): JoinOperator {
-    const type = ({ LEFT: 'left', RIGHT: 'right', FULL: 'full' } as const)[this.expectOneOf('LEFT', 'RIGHT', 'FULL')];
+    const type = this.expectKeyword('LEFT', 'RIGHT', 'FULL');
     this.accept('OUTER');
     this.expect('JOIN');
     return { type, natural };
@@ -614,7 +594,7 @@ export class QueryParser extends ExpressionParser {
     const query = this.queryInParentheses();
     const hasAs = this.accept('AS');
     if (!hasAs && !this.isIdentifier()) {
-      throw this.atEnd || this.isAny(...AFTER_TABLE) ? derivedTableNeedsAlias() : this.unexpected();
+      throw this.atEnd || this.isAny(...AFTER_TABLE) ? sqlErrors.derivedMustHaveAlias() : this.unexpected();
     }
     const alias = this.identifier();
     const columns = this.optionalIdentifiersInParentheses();
@@ -693,21 +673,19 @@ export class QueryParser extends ExpressionParser {
   #sample(): TableSample | undefined {
     if (!this.is('TABLESAMPLE') || !(this.peekIs(1, '(') || this.peekIs(2, '('))) return undefined;
     this.index++;
-    const word = this.acceptOneOf('SYSTEM', 'BERNOULLI', 'REGIONS');
-    const methods = { SYSTEM: 'system', BERNOULLI: 'bernoulli', REGIONS: 'regions' } as const;
+    const method = this.acceptKeyword('SYSTEM', 'BERNOULLI', 'REGIONS');
     this.expect('(');
     const percentage = this.is(')') ? undefined : this.expression();
     if (percentage !== undefined) this.accept('ROWS');
     this.expect(')');
-    return { method: word === undefined ? undefined : methods[word], percentage };
+    return { method, percentage };
   }
 
   #indexHints(): IndexHint[] {
     const hints: IndexHint[] = [];
     for (;;) {
-      const word = this.acceptOneOf('USE', 'FORCE', 'IGNORE');
-      if (word === undefined) return hints;
-      const action = ({ USE: 'use', FORCE: 'force', IGNORE: 'ignore' } as const)[word];
+      const action = this.acceptKeyword('USE', 'FORCE', 'IGNORE');
+      if (action === undefined) return hints;
       this.expectOneOf('INDEX', 'KEY');
       let scope: IndexHint['scope'];
       if (this.accept('FOR')) {
@@ -715,9 +693,7 @@ export class QueryParser extends ExpressionParser {
         if (target !== 'JOIN') this.expect('BY');
         scope = ({ JOIN: 'join', ORDER: 'order by', GROUP: 'group by' } as const)[target];
       }
-      this.expect('(');
-      const indexes = this.is(')') ? [] : this.commaList(() => this.indexName());
-      this.expect(')');
+      const indexes = this.listInParentheses(() => this.indexName(), 'may be empty');
       hints.push({ action, scope, indexes });
     }
   }
@@ -742,10 +718,8 @@ export class QueryParser extends ExpressionParser {
   }
 
   #jsonColumns(): JsonTableColumn[] {
-    this.expect('COLUMNS', '(');
-    const columns = this.commaList(() => this.#jsonColumn());
-    this.expect(')');
-    return columns;
+    this.expect('COLUMNS');
+    return this.listInParentheses(() => this.#jsonColumn());
   }
 
   #jsonColumn(): JsonTableColumn {

@@ -93,7 +93,7 @@ export abstract class ReplicationParser extends PlacementParser {
 
   #value(kind: ValueKind): ReplicationOption['value'] {
     if (kind === 'text') return this.stringText();
-    if (kind === 'integers') return this.#parenthesized(() => this.integer());
+    if (kind === 'integers') return this.listInParentheses(() => this.integer(), 'may be empty');
     if (kind === 'word') return this.#wordValue();
     if (kind === 'integer' || (this.type !== TOKEN.decimal && this.type !== TOKEN.float)) return this.integer();
     const value = Number(this.text(this.start, this.tokens.ends[this.index]!));
@@ -116,7 +116,7 @@ export abstract class ReplicationParser extends PlacementParser {
     const value = this.#ruleValue(name);
     this.index++;
     this.expect('=');
-    return { name, values: this.#parenthesized(value) };
+    return { name, values: this.listInParentheses(value, 'may be empty') };
   }
 
   #ruleValue(name: string): () => readonly string[] {
@@ -136,13 +136,5 @@ export abstract class ReplicationParser extends PlacementParser {
     const first = this.identifier().name;
     this.expect(separator);
     return [first, this.identifier().name];
-  }
-
-  /** Parses a list in parentheses, which may be empty. */
-  #parenthesized<T>(item: () => T): T[] {
-    this.expect('(');
-    const items = this.is(')') ? [] : this.commaList(item);
-    this.expect(')');
-    return items;
   }
 }

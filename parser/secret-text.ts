@@ -6,23 +6,14 @@
 import { tokenize } from './lexer.ts';
 import { decodeSource, sourceOf } from './source.ts';
 import { DEFAULT_PARSER_MODE, type ParserMode } from './sql-mode.ts';
-import { TOKEN, type TokenList } from './tokens.ts';
+import { LITERAL_TOKENS, TOKEN, type TokenList } from './tokens.ts';
 import { unquotedPasswordAt } from './unquoted-password.ts';
 import { withoutSecrets } from './url-secrets.ts';
 
 const NAMES_SECRET = /PASSWORD|PASSWD|IDENTIFIED|CRYPT|SECRET|CREDENTIAL|ACCESS.?KEY|TOKEN/i;
 const SECRET = '<secret>';
 
-const VALUES: ReadonlySet<number> = new Set([
-  TOKEN.string,
-  TOKEN.nationalString,
-  TOKEN.integer,
-  TOKEN.decimal,
-  TOKEN.float,
-  TOKEN.hex,
-  TOKEN.bit,
-  TOKEN.invalid,
-]);
+const VALUES: ReadonlySet<number> = new Set([...LITERAL_TOKENS, TOKEN.invalid]);
 
 /** A value after one of these tokens is never an account name. */
 const BEFORE_SECRETS: ReadonlySet<string> = new Set(['BY', 'AS', '=', ':=', '(', 'REPLACE', 'PASSWORD']);

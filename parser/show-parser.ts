@@ -83,11 +83,10 @@ export abstract class ShowParser extends AccountParser {
       case 'COLUMNS':
       case 'FIELDS':
       case 'PROCESSLIST':
-        return this.#withFlags();
       case 'INDEX':
       case 'INDEXES':
       case 'KEYS':
-        return this.#index(false);
+        return this.#withFlags();
       case 'GLOBAL':
       case 'SESSION':
       case 'LOCAL':
@@ -115,7 +114,7 @@ export abstract class ShowParser extends AccountParser {
     const full = this.accept('FULL');
     if (this.accept('PROCESSLIST')) return { kind: 'processlist', full };
     if (this.accept('TABLES')) return { kind: 'tables', full, extended, database: this.#database() };
-    if (this.isAny('INDEX', 'INDEXES', 'KEYS')) return this.#index(extended);
+    if (this.acceptOneOf('INDEX', 'INDEXES', 'KEYS')) return { kind: 'index', extended, table: this.#tableFrom() };
     this.expectOneOf('COLUMNS', 'FIELDS');
     return { kind: 'columns', full, extended, table: this.#tableFrom() };
   }
@@ -131,11 +130,6 @@ export abstract class ShowParser extends AccountParser {
     const table = this.tableName();
     const database = this.#database();
     return database === undefined ? table : { schema: database, name: table.name };
-  }
-
-  #index(extended: boolean): ShowTarget {
-    this.expectOneOf('INDEX', 'INDEXES', 'KEYS');
-    return { kind: 'index', extended, table: this.#tableFrom() };
   }
 
   #scoped(): ShowTarget {
@@ -201,19 +195,10 @@ export abstract class ShowParser extends AccountParser {
     if (this.acceptAll('PLACEMENT', 'POLICY')) {
       return { kind: 'create placement policy', policy: this.identifier() };
     }
-    const tables = { TABLE: 'create table', VIEW: 'create view', SEQUENCE: 'create sequence' } as const;
-    const table = this.acceptOneOf('TABLE', 'VIEW', 'SEQUENCE');
-    if (table !== undefined) return { kind: tables[table], table: this.tableName() };
-    const programs = {
-      PROCEDURE: 'create procedure',
-      FUNCTION: 'create function',
-      TRIGGER: 'create trigger',
-      EVENT: 'create event',
-      LIBRARY: 'create library',
-    } as const;
-    const program = this.acceptOneOf('PROCEDURE', 'FUNCTION', 'TRIGGER', 'EVENT', 'LIBRARY');
-    if (program === undefined) throw this.unexpected();
-    return { kind: programs[program], name: this.tableName() };
+    const table = this.acceptKeyword('TABLE', 'VIEW', 'SEQUENCE');
+    if (table !== undefined) return { kind: `create ${table}`, table: this.tableName() };
+    const program = this.expectKeyword('PROCEDURE', 'FUNCTION', 'TRIGGER', 'EVENT', 'LIBRARY');
+    return { kind: `create ${program}`, name: this.tableName() };
   }
 
   /** Parses the rest of SHOW PLACEMENT FOR DATABASE d | TABLE t [PARTITION p]. */
@@ -240,8 +225,7 @@ export abstract class ShowParser extends AccountParser {
     if (this.acceptAll('RELAYLOG', 'EVENTS')) return this.#events('relaylog events');
     if (this.accept('ENGINE')) {
       const engine = this.accept('ALL') ? 'all' : this.identifierOrText();
-      const word = this.expectOneOf('STATUS', 'MUTEX', 'LOGS');
-      return { kind: 'engine', engine, about: ({ STATUS: 'status', MUTEX: 'mutex', LOGS: 'logs' } as const)[word] };
+      return { kind: 'engine', engine, about: this.expectKeyword('STATUS', 'MUTEX', 'LOGS') };
     }
     if (this.acceptAll('PROCEDURE', 'CODE')) return { kind: 'procedure code', name: this.tableName() };
     if (this.acceptAll('FUNCTION', 'CODE')) return { kind: 'function code', name: this.tableName() };
@@ -261,15 +245,13 @@ export abstract class ShowParser extends AccountParser {
   }
 
   #profile(): ShowTarget {
-    const types: string[] = [];
     while (this.isAny('ALL', 'BLOCK', 'CONTEXT', 'CPU', 'IPC', 'MEMORY', 'PAGE', 'SOURCE', 'SWAPS')) {
-      let type = this.takeIdentifier().name;
-      if (this.isAny('IO', 'SWITCHES', 'FAULTS')) type += ` ${this.takeIdentifier().name}`;
-      types.push(type.toLowerCase());
+      this.index++;
+      this.acceptOneOf('IO', 'SWITCHES', 'FAULTS');
       this.accept(',');
     }
-    const query = this.acceptAll('FOR', 'QUERY') ? this.integer() : undefined;
-    return { kind: 'profile', types, query, limit: this.#limit() };
+    if (this.acceptAll('FOR', 'QUERY')) this.integer();
+    return { kind: 'profile', limit: this.#limit() };
   }
 
   /** Keeps TiDB's remaining forms as text, up to a LIKE or WHERE filter. */

@@ -3,18 +3,18 @@
  * statements such as EXPLAIN, PREPARE, CALL and SIGNAL.
  */
 
-import type { Expression, UserVariable } from './ast.ts';
+import type { Expression } from './ast.ts';
 import type {
   GetDiagnostics,
   HandlerRead,
   HandlerStatement,
-  HandlerStep,
   PrepareStatement,
   SignalStatement,
 } from './ast-utility.ts';
+import { BINDABLE_STARTS } from './binding-parser.ts';
 import type { Keyword } from './keywords.ts';
 import { ProgramParser } from './program-parser.ts';
-import type { BatchStatement, ExplainStatement, Statement } from './statement.ts';
+import type { BatchStatement, Statement } from './statement.ts';
 import { TOKEN } from './tokens.ts';
 
 /** The first keywords of the statements that are recognised but have no AST of their own. They are kept as text. */
@@ -88,7 +88,7 @@ const STATEMENT_ITEMS: ReadonlySet<string> = new Set(['number', 'row_count']);
 export class StatementParser extends ProgramParser {
   /** Parses all tokens as one statement. Throws error 1064 at the first unexpected token. */
   wholeStatement(): Statement {
-    const statement = this.#statement();
+    const statement = this.anyStatement();
     if (!this.atEnd || this.tokens.isInComment) throw this.unexpected();
     return statement;
   }
@@ -100,10 +100,6 @@ export class StatementParser extends ProgramParser {
   }
 
   protected anyStatement(): Statement {
-    return this.#statement();
-  }
-
-  #statement(): Statement {
     switch (this.symbol) {
       case 'SELECT':
       case 'TABLE':
@@ -208,11 +204,7 @@ export class StatementParser extends ProgramParser {
 
   /** Without a value after it, each of the words is a new name. */
   #isPointInTime(): boolean {
-    if (!this.isAny('TIMESTAMP', 'TSO')) return false;
-    this.index++;
-    const hasValue = !this.atEnd && !this.is('.');
-    this.index--;
-    return hasValue;
+    return this.isAny('TIMESTAMP', 'TSO') && this.peekType(1) !== TOKEN.end && !this.peekIs(1, '.');
   }
 
   #tso(): string {
@@ -239,26 +231,13 @@ export class StatementParser extends ProgramParser {
 
   #otherObject(start: number, verb: string): Statement {
     if (!OTHER_OBJECTS.has(this.symbol)) throw this.unexpected();
-    const command = `${verb} ${this.symbol}`;
-    this.#skipBody();
-    return { kind: 'other', command, text: this.text(start, this.end), start, end: this.end };
-  }
-
-  #skipBody(): void {
-    this.index++;
-    this.skipToEnd();
+    return this.#unsupported(start, `${verb} ${this.symbol}`);
   }
 
   #other(): Statement {
     const { start } = this;
-    const command = this.#otherCommand();
-    this.skipToEnd();
-    return { kind: 'other', command, text: this.text(start, this.end), start, end: this.end };
-  }
-
-  #otherCommand(): string {
-    if (LONE_COMMANDS.has(this.symbol) && this.peekType(1) === TOKEN.end) return this.symbol;
-    for (const words of OTHER_COMMANDS) if (this.acceptAll(...words)) return words.join(' ');
+    if (LONE_COMMANDS.has(this.symbol) && this.peekType(1) === TOKEN.end) return this.#unsupported(start, this.symbol);
+    for (const words of OTHER_COMMANDS) if (this.acceptAll(...words)) return this.#unsupported(start, words.join(' '));
     throw this.unexpected();
   }
 
@@ -340,39 +319,13 @@ export class StatementParser extends ProgramParser {
     const isTable = !analyze && format === undefined && this.isIdentifier() && !this.isAny('DO');
     if (isTable) return this.describeTable(start);
     const statement = this.#explainable();
-    const explain: ExplainStatement = {
-      kind: 'explain',
-      analyze,
-      format,
-      into,
-      target: { kind: 'statement', statement },
-      start,
-      end: this.end,
-    };
-    return explain;
+    return { kind: 'explain', analyze, format, into, target: { kind: 'statement', statement }, start, end: this.end };
   }
 
   #explainable(): Statement {
-    if (
-      !this.isAny(
-        'SELECT',
-        'TABLE',
-        'VALUES',
-        '(',
-        'WITH',
-        'INSERT',
-        'REPLACE',
-        'UPDATE',
-        'DELETE',
-        'ALTER',
-        'DO',
-        'LOAD',
-      )
-    ) {
-      throw this.unexpected();
-    }
+    if (!this.isAny(...BINDABLE_STARTS, 'TABLE', 'VALUES', 'ALTER', 'DO', 'LOAD')) throw this.unexpected();
     this.enter();
-    const statement = this.#statement();
+    const statement = this.anyStatement();
     this.leave();
     return statement;
   }
@@ -430,13 +383,11 @@ export class StatementParser extends ProgramParser {
   #signalItem(): SignalStatement['items'][number] {
     const name = this.#conditionItem(SIGNAL_ITEMS);
     this.expect('=');
-    const value = this.literal() ?? (this.type === TOKEN.userVariable ? this.userVariable() : undefined);
-    if (value !== undefined) return { name, value };
-    return { name, value: this.is('@@') ? this.systemVariable() : this.columnReference() };
+    return { name, value: this.literal() ?? (this.is('@@') ? this.systemVariable() : this.columnReference()) };
   }
 
   #conditionItem(known: ReadonlySet<string>): string {
-    const name = this.source.slice(this.start, this.tokens.ends[this.index]!).toLowerCase();
+    const name = this.tokenText.toLowerCase();
     if (!known.has(name)) throw this.unexpected();
     this.index++;
     return name;
@@ -450,10 +401,7 @@ export class StatementParser extends ProgramParser {
     const condition = this.accept('CONDITION') ? this.expression() : undefined;
     const known = condition === undefined ? STATEMENT_ITEMS : CONDITION_ITEMS;
     const items = this.commaList(() => {
-      const isVariable = this.type === TOKEN.userVariable;
-      const target: UserVariable | ReturnType<typeof this.identifier> = isVariable
-        ? this.userVariable()
-        : this.identifier();
+      const target = this.type === TOKEN.userVariable ? this.userVariable() : this.identifier();
       this.expect('=');
       return { target, name: this.#conditionItem(known) };
     });
@@ -464,31 +412,28 @@ export class StatementParser extends ProgramParser {
     const { start } = this;
     this.expect('HANDLER');
     const table = this.tableName();
-    const word = this.expectOneOf('OPEN', 'READ', 'CLOSE');
-    const action = ({ OPEN: 'open', READ: 'read', CLOSE: 'close' } as const)[word];
-    const hasAs = word === 'OPEN' && this.accept('AS');
-    const alias = hasAs || (word === 'OPEN' && this.isIdentifier()) ? this.identifier() : undefined;
-    const read = word === 'READ' ? this.#handlerRead() : undefined;
+    const action = this.expectKeyword('OPEN', 'READ', 'CLOSE');
+    const hasAs = action === 'open' && this.accept('AS');
+    const alias = hasAs || (action === 'open' && this.isIdentifier()) ? this.identifier() : undefined;
+    const read = action === 'read' ? this.#handlerRead() : undefined;
     return { kind: 'handler', table, action, alias, read, start, end: this.end };
   }
 
   #handlerRead(): HandlerRead {
-    const step = this.acceptOneOf('FIRST', 'NEXT');
+    const step = this.acceptKeyword('FIRST', 'NEXT');
     const index = step === undefined ? this.indexName() : undefined;
-    const to = step === undefined ? this.#handlerPlace() : (step.toLowerCase() as HandlerStep);
+    const to = step ?? this.#handlerPosition();
     const where = this.accept('WHERE') ? this.#asWritten(() => this.expression()) : undefined;
     const behind = this.tokens.starts[this.index + 1] ?? this.end;
     const limit = this.limitClause() === undefined ? undefined : this.text(behind, this.end);
     return { index, to, where, limit };
   }
 
-  #handlerPlace(): HandlerRead['to'] {
-    const step = this.acceptOneOf('FIRST', 'NEXT', 'PREV', 'LAST');
-    if (step !== undefined) return step.toLowerCase() as HandlerStep;
+  #handlerPosition(): HandlerRead['to'] {
+    const step = this.acceptKeyword('FIRST', 'NEXT', 'PREV', 'LAST');
+    if (step !== undefined) return step;
     const operator = this.expectOneOf('=', '<', '<=', '>', '>=');
-    this.expect('(');
-    const values = this.commaList(() => this.#asWritten(() => this.expression()));
-    this.expect(')');
+    const values = this.listInParentheses(() => this.#asWritten(() => this.expression()));
     return { operator, values };
   }
 
@@ -548,21 +493,18 @@ export class StatementParser extends ProgramParser {
 
   #load(): Statement {
     if (this.peekIs(1, 'DATA') || this.peekIs(1, 'XML')) return this.loadData();
-    const { start } = this;
     if (!this.peekIs(1, 'STATS')) throw this.unexpected();
-    this.#skipBody();
-    return { kind: 'other', command: 'LOAD', text: this.text(start, this.end), start, end: this.end };
+    return this.#unsupported(this.start, 'LOAD');
   }
 
   #batch(): BatchStatement {
     const { start } = this;
     this.expect('BATCH');
-    const column = this.accept('ON') ? this.tableName() : undefined;
+    if (this.accept('ON')) this.tableName();
     this.expect('LIMIT');
-    const limit = this.integer();
-    let dryRun: BatchStatement['dryRun'];
-    if (this.acceptAll('DRY', 'RUN')) dryRun = this.accept('QUERY') ? 'query' : 'split';
+    this.integer();
+    if (this.acceptAll('DRY', 'RUN')) this.accept('QUERY');
     if (!this.isAny('INSERT', 'REPLACE', 'UPDATE', 'DELETE')) throw this.unexpected();
-    return { kind: 'batch', column, limit, dryRun, statement: this.#statement(), start, end: this.end };
+    return { kind: 'batch', statement: this.anyStatement(), start, end: this.end };
   }
 }

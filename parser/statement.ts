@@ -1,6 +1,6 @@
 /** The union type of all statements, and the AST of the statements that contain another one (EXPLAIN and BATCH). */
 
-import type { Delete, Expression, Insert, LoadData, QueryExpression, Span, TableName, Update } from './ast.ts';
+import type { Delete, Expression, Insert, LoadData, QueryExpression, Span, Update } from './ast.ts';
 import type * as ddl from './ast-ddl.ts';
 import type { UtilityStatement } from './ast-utility.ts';
 
@@ -56,9 +56,6 @@ export interface ExplainStatement extends Span {
 /** BATCH [ON column] LIMIT n [DRY RUN [QUERY]] dml (TiDB). */
 export interface BatchStatement extends Span {
   readonly kind: 'batch';
-  readonly column: TableName | undefined;
-  readonly limit: number;
-  readonly dryRun: 'split' | 'query' | undefined;
   readonly statement: Statement;
 }
 

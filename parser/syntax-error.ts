@@ -11,10 +11,6 @@ export function misplacedInto(): SqlError {
   return new SqlError(3954, 'HY000', `Misplaced INTO clause, ${rule}`);
 }
 
-export function illegalDouble(text: string): SqlError {
-  return new SqlError(1367, '22007', `Illegal double '${text.slice(0, 192)}' value found during parsing`);
-}
-
 export function repeatedInto(): SqlError {
   return new SqlError(3953, 'HY000', 'Multiple INTO clauses in one query block.');
 }
@@ -37,11 +33,6 @@ export function syntaxError(source: string, at: number, problem?: string): SqlEr
   return new SqlError(1064, '42000', message);
 }
 
-/** Returns the error for a text without a statement. */
-export function emptyQuery(): SqlError {
-  return new SqlError(1065, '42000', 'Query was empty');
-}
-
 /** Returns the error for exceeding a nesting limit in `limits.ts`. */
 export function nestingTooDeep(): SqlError {
   return new SqlError(
@@ -51,26 +42,6 @@ export function nestingTooDeep(): SqlError {
   );
 }
 
-export function tooManyPlaceholders(): SqlError {
-  return new SqlError(1390, 'HY000', 'Prepared statement contains too many placeholders');
-}
-
-export function derivedTableNeedsAlias(): SqlError {
-  return new SqlError(1248, '42000', 'Every derived table must have its own alias');
-}
-
-export function emptyTableName(): SqlError {
-  return new SqlError(1103, '42000', "Incorrect table name ''");
-}
-
 export function unknownCharacterSet(name: string): SqlError {
   return new SqlError(1115, '42000', `Unknown character set: '${name}'`);
-}
-
-export function namedArguments(name: string): SqlError {
-  return new SqlError(1583, '42000', `Incorrect parameters in the call to native function '${name}'`);
-}
-
-export function wrongUsage(first: string, second: string): SqlError {
-  return new SqlError(1221, 'HY000', `Incorrect usage of ${first} and ${second}`);
 }

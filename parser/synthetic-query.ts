@@ -1,6 +1,15 @@
 /** Builds synthetic SELECT nodes, so that an expression or a table can be planned or printed as a query. */
 
-import type { Expression, QueryExpression, Select, SelectItem, Span, TableReference } from './ast.ts';
+import type {
+  ColumnReference,
+  Expression,
+  Identifier,
+  QueryExpression,
+  Select,
+  SelectItem,
+  Span,
+  TableReference,
+} from './ast.ts';
 
 /** Returns `SELECT items FROM references` without any other clause. */
 export function plainSelect(
@@ -38,4 +47,9 @@ export function queryOf(expressions: readonly Expression[], span: Span): QueryEx
     (expression): SelectItem => ({ kind: 'expression', expression, alias: undefined, name: '' }),
   );
   return plainQuery(plainSelect(items, [], span));
+}
+
+/** Returns a reference to a column without a table name. */
+export function plainColumn(name: Identifier, { start, end }: Span): ColumnReference {
+  return { kind: 'column', schema: undefined, table: undefined, name, start, end };
 }

@@ -4,7 +4,7 @@
  * token.
  */
 
-import type { SqlError } from '../engine/index.ts';
+import { type SqlError, sqlErrors } from '../engine/index.ts';
 import type { Identifier, TableName } from './ast.ts';
 import type { Keyword } from './keywords.ts';
 import { MAX_NESTING, MAX_TREE_HEIGHT } from './limits.ts';
@@ -12,7 +12,7 @@ import { unquoteIdentifier, unquoteString } from './literal-text.ts';
 import { decodeSource } from './source.ts';
 import type { ParserMode } from './sql-mode.ts';
 import { decodeKeepingBytes } from './statement-source.ts';
-import { emptyTableName, nestingTooDeep, syntaxError } from './syntax-error.ts';
+import { nestingTooDeep, syntaxError } from './syntax-error.ts';
 import { sourceText, TOKEN, type TokenList } from './tokens.ts';
 
 export type Operator =
@@ -51,6 +51,9 @@ export type Operator =
 
 export type TokenSymbol = Keyword | Operator;
 
+/** An AST node while the parser is still filling it in. */
+export type Mutable<T> = { -readonly [K in keyof T]: T[K] };
+
 export class TokenReader {
   protected readonly source: string;
   protected readonly mode: ParserMode;
@@ -88,6 +91,11 @@ export class TokenReader {
   /** The byte offset after the last token read. */
   protected get end(): number {
     return this.index === 0 ? this.start : this.tokens.ends[this.index - 1]!;
+  }
+
+  /** The current token as it was written, not decoded. */
+  protected get tokenText(): string {
+    return this.source.slice(this.start, this.tokens.ends[this.index]!);
   }
 
   protected is(symbol: TokenSymbol): boolean {
@@ -142,6 +150,28 @@ export class TokenReader {
     const symbol = this.acceptOneOf(...symbols);
     if (symbol === undefined) throw this.unexpected();
     return symbol;
+  }
+
+  /** Like `acceptOneOf`, but returns the keyword in lower case, as the AST spells it. */
+  protected acceptKeyword<K extends Keyword>(...keywords: readonly K[]): Lowercase<K> | undefined {
+    return this.acceptOneOf(...keywords)?.toLowerCase() as Lowercase<K> | undefined;
+  }
+
+  protected expectKeyword<K extends Keyword>(...keywords: readonly K[]): Lowercase<K> {
+    return this.expectOneOf(...keywords).toLowerCase() as Lowercase<K>;
+  }
+
+  /** Consumes the name of an option and the optional `=` after it. */
+  protected acceptOption(name: Keyword): boolean {
+    if (!this.accept(name)) return false;
+    this.accept('=');
+    return true;
+  }
+
+  /** Consumes the `)` that ends a node, and returns the node's end offset. */
+  protected closeParenthesis(): number {
+    this.expect(')');
+    return this.end;
   }
 
   protected get atEnd(): boolean {
@@ -224,10 +254,7 @@ export class TokenReader {
 
   /** Parses (a, b). */
   protected identifiersInParentheses(): Identifier[] {
-    this.expect('(');
-    const names = this.identifierList();
-    this.expect(')');
-    return names;
+    return this.listInParentheses(() => this.identifier());
   }
 
   protected optionalIdentifiersInParentheses(): Identifier[] {
@@ -238,7 +265,7 @@ export class TokenReader {
     const first = this.identifier();
     const schema = this.accept('.') ? first : undefined;
     const name = schema === undefined ? first : this.identifier();
-    if (name.name === '') throw emptyTableName();
+    if (name.name === '') throw sqlErrors.wrongTableName('');
     return { schema, name };
   }
 
@@ -250,6 +277,20 @@ export class TokenReader {
     const items = [item()];
     while (this.accept(',')) items.push(item());
     return items;
+  }
+
+  protected listInParentheses<T>(item: () => T, size?: 'may be empty'): T[] {
+    this.expect('(');
+    const items = size === 'may be empty' && this.is(')') ? [] : this.commaList(item);
+    this.expect(')');
+    return items;
+  }
+
+  /** Parses `old TO new`. */
+  protected renaming<T>(name: () => T): { readonly from: T; readonly to: T } {
+    const from = name();
+    this.expect('TO');
+    return { from, to: name() };
   }
 
   /** Parses one quoted string. Adjacent strings are not joined. */
@@ -276,7 +317,7 @@ export class TokenReader {
   /** Parses an unsigned integer. */
   protected integer(): number {
     if (this.type !== TOKEN.integer) throw this.unexpected();
-    const text = this.source.slice(this.start, this.tokens.ends[this.index]!);
+    const text = this.tokenText;
     this.index++;
     return Number(text);
   }
@@ -286,7 +327,7 @@ export class TokenReader {
     const negative = this.accept('-');
     if (!negative) this.accept('+');
     if (this.type !== TOKEN.integer) throw this.unexpected();
-    const value = BigInt(this.source.slice(this.start, this.tokens.ends[this.index]!)) * (negative ? -1n : 1n);
+    const value = BigInt(this.tokenText) * (negative ? -1n : 1n);
     this.index++;
     return Number.isSafeInteger(Number(value)) ? Number(value) : value;
   }

@@ -31,6 +31,16 @@ export const TOKEN = {
   plainRows: 16,
 } as const;
 
+export const LITERAL_TOKENS = [
+  TOKEN.string,
+  TOKEN.nationalString,
+  TOKEN.integer,
+  TOKEN.decimal,
+  TOKEN.float,
+  TOKEN.hex,
+  TOKEN.bit,
+];
+
 export interface TokenList {
   readonly source: string;
   readonly types: number[];

@@ -24,8 +24,7 @@ export abstract class TransactionParser extends ShowParser {
     const { start } = this;
     this.expect('BEGIN');
     this.accept('WORK');
-    const word = this.acceptOneOf('PESSIMISTIC', 'OPTIMISTIC');
-    const mode = word === undefined ? undefined : word === 'PESSIMISTIC' ? 'pessimistic' : 'optimistic';
+    const mode = this.acceptKeyword('PESSIMISTIC', 'OPTIMISTIC');
     return {
       kind: 'start-transaction',
       consistentSnapshot: false,
@@ -115,26 +114,17 @@ export abstract class TransactionParser extends ShowParser {
   protected xa(): XaStatement {
     const { start } = this;
     this.expect('XA');
-    const word = this.expectOneOf('START', 'BEGIN', 'END', 'PREPARE', 'COMMIT', 'ROLLBACK', 'RECOVER');
-    const actions = {
-      START: 'start',
-      BEGIN: 'start',
-      END: 'end',
-      PREPARE: 'prepare',
-      COMMIT: 'commit',
-      ROLLBACK: 'rollback',
-      RECOVER: 'recover',
-    } as const;
-    const xid = word === 'RECOVER' ? undefined : this.#xid();
-    return { kind: 'xa', action: actions[word], xid, option: this.#xaOption(), start, end: this.end };
+    const word = this.expectKeyword('START', 'BEGIN', 'END', 'PREPARE', 'COMMIT', 'ROLLBACK', 'RECOVER');
+    const action = word === 'begin' ? 'start' : word;
+    const xid = action === 'recover' ? undefined : this.#xid();
+    return { kind: 'xa', action, xid, option: this.#xaOption(), start, end: this.end };
   }
 
   #xaOption(): XaStatement['option'] {
     if (this.acceptAll('ONE', 'PHASE')) return 'one phase';
     if (this.acceptAll('CONVERT', 'XID')) return 'convert xid';
     if (this.accept('SUSPEND')) return this.acceptAll('FOR', 'MIGRATE') ? 'suspend for migrate' : 'suspend';
-    const word = this.acceptOneOf('JOIN', 'RESUME');
-    return word === undefined ? undefined : word === 'JOIN' ? 'join' : 'resume';
+    return this.acceptKeyword('JOIN', 'RESUME');
   }
 
   #xid(): NonNullable<XaStatement['xid']> {
@@ -250,7 +240,7 @@ export abstract class TransactionParser extends ShowParser {
       this.#equals();
       return { kind: 'system-variable', scope: own, name, value: this.#value() };
     }
-    if (scope === undefined && this.peekIs(1, '.') && /^(new|old)$/i.test(this.#wordText())) {
+    if (scope === undefined && this.peekIs(1, '.') && /^(new|old)$/i.test(this.tokenText)) {
       const row = this.identifier();
       this.expect('.');
       const column = this.identifier();
@@ -260,10 +250,6 @@ export abstract class TransactionParser extends ShowParser {
     const name = this.systemVariableName();
     this.#equals();
     return { kind: 'system-variable', scope, name, value: this.#value() };
-  }
-
-  #wordText(): string {
-    return this.source.slice(this.start, this.tokens.ends[this.index]!);
   }
 
   #equals(): void {

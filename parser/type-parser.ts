@@ -207,13 +207,12 @@ export class TypeParser extends LiteralParser {
 
   #enumType(name: 'enum' | 'set'): DataType {
     this.index++;
-    this.expect('(');
-    const elements = this.commaList(() => this.#member());
-    this.expect(')');
+    const elements = this.listInParentheses(() => this.textOrBytes());
     return { ...plainType(name, undefined), elements, ...this.charsetAttributes() };
   }
 
-  #member(): string {
+  /** Parses a string, hexadecimal or bit literal, and returns it as text. */
+  protected textOrBytes(): string {
     const literal = this.literal();
     if (literal?.kind === 'string') return literal.value;
     if (literal?.kind === 'bytes') return Buffer.from(literal.bytes).toString('utf8');
@@ -280,22 +279,22 @@ export class TypeParser extends LiteralParser {
     if (name !== undefined) {
       this.index++;
       if (name === 'double') this.accept('PRECISION');
-      return plainCast(name, this.optionalLength(), undefined);
+      return plainCast(name, this.optionalLength());
     }
-    if (this.accept('REAL')) return plainCast(this.mode.realAsFloat ? 'float' : 'double', undefined, undefined);
+    if (this.accept('REAL')) return plainCast(this.mode.realAsFloat ? 'float' : 'double');
     if (this.acceptOneOf('SIGNED', 'UNSIGNED') !== undefined) {
       this.acceptOneOf('INT', 'INTEGER');
-      return plainCast(word === 'SIGNED' ? 'signed' : 'unsigned', undefined, undefined);
+      return plainCast(word === 'SIGNED' ? 'signed' : 'unsigned');
     }
     if (this.acceptOneOf('DECIMAL', 'DEC', 'NUMERIC') !== undefined) return this.#decimalCast();
     if (this.accept('NCHAR')) {
-      return { ...plainCast('char', this.optionalLength(), undefined), charset: 'utf8mb3' };
+      return { ...plainCast('char', this.optionalLength()), charset: 'utf8mb3' };
     }
     const national = this.accept('NATIONAL');
     if (this.acceptOneOf('CHAR', 'CHARACTER') === undefined) throw this.unexpected();
     const length = this.optionalLength();
     const { charset, binaryCollation } = this.charsetAttributes();
-    return { ...plainCast('char', length, undefined), charset: national ? 'utf8mb3' : charset, binaryCollation };
+    return { ...plainCast('char', length), charset: national ? 'utf8mb3' : charset, binaryCollation };
   }
 
   #decimalCast(): CastType {
@@ -329,6 +328,6 @@ function plainType(name: DataTypeName, length: number | undefined): DataType {
   };
 }
 
-function plainCast(name: CastTypeName, length: number | undefined, scale: number | undefined): CastType {
+export function plainCast(name: CastTypeName, length?: number, scale?: number): CastType {
   return { name, length, scale, charset: undefined, binaryCollation: false, array: false };
 }

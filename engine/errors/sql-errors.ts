@@ -203,6 +203,7 @@ export const sqlErrors = {
   illegalGrantForTable: () =>
     error(1144, '42000', 'Illegal GRANT/REVOKE command; please consult the manual to see which privileges can be used'),
   noSuchTable: (database: string, table: string) => error(1146, '42S02', `Table '${database}.${table}' doesn't exist`),
+  psManyParam: () => error(1390, 'HY000', 'Prepared statement contains too many placeholders'),
   nonexistingRoutineGrant: (user: string, host: string, routine: string) =>
     error(1403, '42000', `There is no such grant defined for user '${user}' on host '${host}' on routine '${routine}'`),
   viewPreventsUpdate: (view: string, operation: string, table: string) =>
@@ -295,6 +296,7 @@ export const sqlErrors = {
     error(1243, 'HY000', `Unknown prepared statement handler (${name}) given to ${command}`),
   illegalReference: (name: string, reason: string) =>
     error(1247, '42S22', `Reference '${cut(name, 64)}' not supported (${reason})`),
+  derivedMustHaveAlias: () => error(1248, '42000', 'Every derived table must have its own alias'),
   tablenameNotAllowedHere: (table: string, clause: string) =>
     error(1250, '42000', `Table '${table}' from one of the SELECTs cannot be used in ${clause}`),
   notSupportedAuthMode: () =>

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { parse } from '../../parser/parse.ts';
-import { printStatement } from '../../parser/print.ts';
+import { printStatement } from './print-statement.ts';
 import { near, nested } from './support.ts';
 
 const CASES: readonly (readonly [string, string])[] = [

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { parse, parseExpression } from '../../parser/parse.ts';
-import { printExpression, printStatement } from '../../parser/print.ts';
+import { printExpression } from '../../parser/print.ts';
 import { fc } from '../support/fast-check.ts';
+import { printStatement } from './print-statement.ts';
 import { bare, mysqlStatements } from './support.ts';
 
 function reprinted(sql: string): void {

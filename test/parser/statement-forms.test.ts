@@ -172,3 +172,8 @@ test('parameter markers are numbered in source order', () => {
     [0, 1, 2, 3, 4, 5, 6],
   );
 });
+
+test('INTERVAL() and doubly parenthesised subqueries parse in every statement of a stored program', () => {
+  const query = 'SELECT INTERVAL(1, 2, 3) FROM ((SELECT 1) UNION (SELECT 2)) d;';
+  assert.equal(parse(`CREATE PROCEDURE p() BEGIN ${query} ${query} END`).kind, 'create-program');
+});

@@ -1,7 +1,7 @@
 /** Prints the FROM clause of a view in its canonical stored form, and lists the columns of each table in it. */
 
 import type { Identifier, Join, JsonTableColumn, TableReference } from '../../../parser/index.ts';
-import { plainQuery, plainSelect, printStatement, quoteIdentifier } from '../../../parser/index.ts';
+import { plainQuery, plainSelect, printQuery, quoteIdentifier } from '../../../parser/index.ts';
 
 /** A column that a query may reference, with its qualified name. */
 export interface NamedColumn {
@@ -117,7 +117,7 @@ function jsonColumns(column: JsonTableColumn): readonly string[] {
 function plainText(reference: TableReference): string {
   const span = { start: 0, end: 0 };
   const everything = { ...span, kind: 'wildcard', schema: undefined, table: undefined } as const;
-  const text = printStatement(plainQuery(plainSelect([everything], [reference], span)));
+  const text = printQuery(plainQuery(plainSelect([everything], [reference], span)));
   return text.slice('select * from '.length);
 }
 

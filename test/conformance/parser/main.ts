@@ -15,8 +15,8 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { type Connection, createConnection } from 'mysql2/promise';
 import { parse } from '../../../parser/parse.ts';
-import { printStatement } from '../../../parser/print.ts';
 import { DEFAULT_PARSER_MODE, type ParserMode } from '../../../parser/sql-mode.ts';
+import { printStatement } from '../../parser/print-statement.ts';
 import { columnList, expressionChain, mutilated, type Random } from './generate.ts';
 
 const { values: flags } = parseArgs({
