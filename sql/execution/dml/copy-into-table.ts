@@ -3,7 +3,7 @@
 import { runToCompletion } from '../../../base/index.ts';
 import type { TableInfo } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
-import type { CreateTableSelect } from '../../../parser/index.ts';
+import { type CreateTableSelect, plainColumn } from '../../../parser/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
 import type { PlanEnvironment } from '../../planning/binder/bind-context.ts';
 import { bindInsert } from '../../planning/binder/bind-insert.ts';
@@ -101,14 +101,7 @@ function insertNode(
     priority: undefined,
     table: { schema: identifier(table.database), name: identifier(name) },
     partitions: [],
-    columns: columns.map((name) => ({
-      kind: 'column',
-      schema: undefined,
-      table: undefined,
-      name: identifier(name),
-      start,
-      end,
-    })),
+    columns: columns.map((name) => plainColumn(identifier(name), query)),
     source: { kind: 'query', query },
     rowAlias: undefined,
     onDuplicateKeyUpdate: [],

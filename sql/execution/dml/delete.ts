@@ -20,7 +20,7 @@ import {
   locksOneRow,
   type OperatorFactory,
 } from '../executor/execution-context.ts';
-import { type CompiledInitialSubquery, compileInitial, openWriting } from '../executor/initial-subqueries.ts';
+import { compileInitial, type WriteOpener, writeOpener } from '../executor/initial-subqueries.ts';
 import { readsWholeTable } from '../executor/select-plan.ts';
 import type { CatalogOf } from './guarded-write.ts';
 import { afterReading, eachBatch, mayChangeWhileRead, type Row, rowsOf } from './source-rows.ts';
@@ -34,10 +34,7 @@ export class DeletePlan {
   readonly #bound: BoundWrite;
   readonly #catalogOf: CatalogOf;
   readonly #source: OperatorFactory;
-  readonly #initial: readonly CompiledInitialSubquery[];
-  readonly #tableReads: number;
-  /** See `openExecution`. */
-  readonly #readsByKeyLocks: boolean;
+  readonly #open: WriteOpener;
   readonly #targets: readonly TargetRows[];
   readonly #removesWhileReading: boolean;
 
@@ -48,23 +45,16 @@ export class DeletePlan {
     this.#bound = bound;
     this.#catalogOf = catalogOf;
     this.#source = compilePlan(bound.plan.plan);
-    this.#initial = compileInitial(bound.plan.initial);
-    this.#tableReads = countReads(bound.plan);
+    const initial = compileInitial(bound.plan.initial);
     this.#targets = bound.targets.map((target) => new TargetRows(target, bound.targets, changers));
-    this.#readsByKeyLocks = locksOneRow(bound.plan) && this.#targets.every(({ changer }) => changer.needsOnlyRow());
+    // See `openExecution`.
+    const readsByKeyLocks = locksOneRow(bound.plan) && this.#targets.every(({ changer }) => changer.needsOnlyRow());
+    this.#open = writeOpener(bound.plan.slotCount, initial, countReads(bound.plan), bound.plan.plan, readsByKeyLocks);
     this.#removesWhileReading = bound.targets.length === 1 && mayChangeWhileRead(bound.plan.plan, NO_COLUMNS);
   }
 
   execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
-    const opened = openWriting(
-      statement,
-      this.#bound.plan.slotCount,
-      this.#initial,
-      this.#tableReads,
-      this.#bound.plan.plan,
-      this.#readsByKeyLocks,
-    );
-    return chain(opened, (context) => this.#read(statement, context));
+    return chain(this.#open(statement), (context) => this.#read(statement, context));
   }
 
   #read(statement: StatementContext, context: ExecutionContext): ValueOrPromise<StatementOutcome> {

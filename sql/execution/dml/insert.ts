@@ -9,7 +9,7 @@ import { WriteSession } from '../../schema/table/write-session.ts';
 import type { StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
 import { compilePlan } from '../executor/compile-plan.ts';
 import { type ExecutionContext, locksOf, type OperatorFactory, withEvaluation } from '../executor/execution-context.ts';
-import { type CompiledInitialSubquery, compileInitial, openWriting } from '../executor/initial-subqueries.ts';
+import { compileInitial, type WriteOpener, writeOpener } from '../executor/initial-subqueries.ts';
 import { RowSubqueries } from '../executor/row-subqueries.ts';
 import { callsPrograms } from '../executor/select-plan.ts';
 import type { AssignedValue } from './assigned-value.ts';
@@ -25,17 +25,13 @@ export class InsertPlan {
   #rows: readonly (readonly AssignedValue[])[] = [];
   readonly #source: OperatorFactory | undefined;
   readonly #sourceItems: readonly AssignedValue[];
-  readonly #initial: readonly CompiledInitialSubquery[];
+  readonly #open: WriteOpener;
   readonly #rowSubqueries: RowSubqueries;
   /** The source query can be streamed while rows are inserted. */
   readonly #insertsWhileReading: boolean;
   readonly #callsPrograms: boolean;
   /** The statement has several rows, so its OK packet reports records, duplicates and warnings. */
   readonly #isBulk: boolean;
-  /** The number of table reads. An upsert reads the conflicting row, and its subqueries read in addition. */
-  readonly #tableReads: number;
-  /** See `openExecution`. */
-  readonly #readsByKeyLocks: boolean;
 
   static *of(bound: BoundInsert, catalog: Catalog): Steps<InsertPlan> {
     const plan = new InsertPlan(bound, catalog);
@@ -49,27 +45,22 @@ export class InsertPlan {
     this.#inserter = new RowInserter(bound, catalog);
     this.#source = bound.source === undefined ? undefined : compilePlan(bound.source.plan);
     this.#sourceItems = this.#assigned(bound.sourceItems);
-    this.#initial = compileInitial(bound.initial.initial);
-    this.#rowSubqueries = new RowSubqueries(this.#initial);
+    const initial = compileInitial(bound.initial.initial);
+    this.#rowSubqueries = new RowSubqueries(initial);
     this.#insertsWhileReading = bound.source !== undefined && !readsTable(bound.source.plan, bound.table.id);
     this.#callsPrograms = bound.source !== undefined && callsPrograms(bound.source.plan);
-    this.#tableReads = 1 + (bound.onDuplicate.length > 0 || !this.#rowSubqueries.isEmpty ? this.#initial.length : 0);
+    // The number of table reads. An upsert reads the conflicting row, and its subqueries read in addition.
+    const tableReads = 1 + (bound.onDuplicate.length > 0 || !this.#rowSubqueries.isEmpty ? initial.length : 0);
     this.#isBulk = bound.source !== undefined || bound.rowCount > 1;
     const isPlain = !this.#isBulk && !bound.replace && !bound.ignore && bound.onDuplicate.length === 0;
     const hasTriggers = bound.context.environment.catalog.triggersOf(bound.table).length > 0;
-    this.#readsByKeyLocks = isPlain && !hasTriggers && this.#initial.length + bound.table.foreignKeys.length === 0;
+    // See `openExecution`.
+    const readsByKeyLocks = isPlain && !hasTriggers && initial.length + bound.table.foreignKeys.length === 0;
+    this.#open = writeOpener(bound.initial.slotCount, initial, tableReads, undefined, readsByKeyLocks);
   }
 
   execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
-    const opened = openWriting(
-      statement,
-      this.#bound.initial.slotCount,
-      this.#initial,
-      this.#tableReads,
-      undefined,
-      this.#readsByKeyLocks,
-    );
-    return chain(opened, (context) => this.#run(statement, context));
+    return chain(this.#open(statement), (context) => this.#run(statement, context));
   }
 
   #run(statement: StatementContext, context: ExecutionContext): ValueOrPromise<StatementOutcome> {

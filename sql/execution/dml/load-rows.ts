@@ -11,7 +11,7 @@ import type { AscendingKeys } from '../../schema/table/ascending-keys.ts';
 import { WriteSession } from '../../schema/table/write-session.ts';
 import type { StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
 import { locksOf, withEvaluation } from '../executor/execution-context.ts';
-import { type CompiledInitialSubquery, compileInitial, openWriting } from '../executor/initial-subqueries.ts';
+import { compileInitial, type WriteOpener, writeOpener } from '../executor/initial-subqueries.ts';
 import { RowSubqueries } from '../executor/row-subqueries.ts';
 import type { AssignedValue } from './assigned-value.ts';
 import { type InsertRun, type RowFeed, RowInserter } from './row-inserter.ts';
@@ -49,7 +49,7 @@ export class LoadPlan {
   readonly #catalog: Catalog;
   readonly #inserter: RowInserter;
   readonly #items: readonly AssignedValue[];
-  readonly #initial: readonly CompiledInitialSubquery[];
+  readonly #open: WriteOpener;
   readonly #rowSubqueries: RowSubqueries;
 
   constructor(bound: BoundInsert, catalog: Catalog, risingKeys?: AscendingKeys) {
@@ -58,13 +58,13 @@ export class LoadPlan {
     this.#catalog = catalog;
     this.#inserter = inserter;
     this.#items = bound.sourceItems.map((item, i) => inserter.fileItem(item, bound.offsets[i] as number));
-    this.#initial = compileInitial(bound.initial.initial);
-    this.#rowSubqueries = new RowSubqueries(this.#initial);
+    const initial = compileInitial(bound.initial.initial);
+    this.#rowSubqueries = new RowSubqueries(initial);
+    this.#open = writeOpener(bound.initial.slotCount, initial, 1);
   }
 
   execute(statement: StatementContext, batch: LoadBatch): ValueOrPromise<StatementOutcome> {
-    const opened = openWriting(statement, this.#bound.initial.slotCount, this.#initial, 1);
-    return chain(opened, (context) => {
+    return chain(this.#open(statement), (context) => {
       const evaluation = this.#bound.ignore ? ignoring(context.evaluation) : context.evaluation;
       const session = new WriteSession(statement, evaluation, locksOf(context), batch.totals.affectedRows > 0);
       const run = this.#inserter.begin(session, batch.totals.records);

@@ -208,12 +208,8 @@ export class RowInserter {
 
   /** Compiles the assignment of `item` to a column. */
   item(item: InsertItem, offset: number): AssignedValue {
-    let column = this.#columnValues[offset];
-    if (column === undefined) {
-      column = new ColumnValues(this.#bound.table, offset, this.#refusesNull);
-      this.#columnValues[offset] = column;
-    }
-    return column.of(item);
+    this.#columnValues[offset] ??= new ColumnValues(this.#bound.table, offset, this.#refusesNull);
+    return this.#columnValues[offset].of(item);
   }
 
   /**

@@ -24,7 +24,7 @@ import {
   type OperatorFactory,
   withEvaluation,
 } from '../executor/execution-context.ts';
-import { type CompiledInitialSubquery, compileInitial, openWriting } from '../executor/initial-subqueries.ts';
+import { compileInitial, type WriteOpener, writeOpener } from '../executor/initial-subqueries.ts';
 import { predictLeading, withoutWarnings } from '../executor/prediction.ts';
 import { type EvaluateForRow, RowSubqueries } from '../executor/row-subqueries.ts';
 import { readsWholeTable } from '../executor/select-plan.ts';
@@ -51,11 +51,8 @@ export class UpdatePlan {
   readonly readsWholeTable: boolean;
   readonly #bound: BoundUpdate;
   readonly #source: OperatorFactory;
-  readonly #initial: readonly CompiledInitialSubquery[];
+  readonly #open: WriteOpener;
   readonly #rowSubqueries: RowSubqueries;
-  readonly #tableReads: number;
-  /** See `openExecution`. */
-  readonly #readsByKeyLocks: boolean;
   readonly #targets: readonly Target[];
   /** There are several assignments, and later ones must see the first table's new values. */
   readonly #showsChanges: boolean;
@@ -72,9 +69,8 @@ export class UpdatePlan {
     const changers = new RowChangers(environment.catalog, catalogOf, rowBinder(environment));
     this.#bound = bound;
     this.#source = compilePlan(bound.plan.plan);
-    this.#initial = compileInitial(bound.plan.initial);
-    this.#rowSubqueries = new RowSubqueries(this.#initial);
-    this.#tableReads = countReads(bound.plan);
+    const initial = compileInitial(bound.plan.initial);
+    this.#rowSubqueries = new RowSubqueries(initial);
     this.#targets = bound.targets.map((target, i) => {
       const assignments = assignmentsOf(bound, target, i);
       const assigned = new Set(assignments.map(({ offset }) => offset));
@@ -85,22 +81,16 @@ export class UpdatePlan {
     this.#isSlow = bound.assignments.some(({ value }) => value !== undefined && mayTakeLong(value));
     this.#showsChanges = bound.assignments.length > 1 && !this.#isNamedTwice;
     this.#needsOnlyRows = this.#targets.every((each) => each.rows.changer.needsOnlyRow(changedColumns(each)));
-    this.#readsByKeyLocks = this.#needsOnlyRows && locksOneRow(bound.plan);
+    // See `openExecution`.
+    const readsByKeyLocks = this.#needsOnlyRows && locksOneRow(bound.plan);
+    this.#open = writeOpener(bound.plan.slotCount, initial, countReads(bound.plan), bound.plan.plan, readsByKeyLocks);
     const [target] = this.#targets;
     this.#changesWhileReading =
       this.#targets.length === 1 && target !== undefined && mayChangeWhileRead(bound.plan.plan, changedColumns(target));
   }
 
   execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
-    const opened = openWriting(
-      statement,
-      this.#bound.plan.slotCount,
-      this.#initial,
-      this.#tableReads,
-      this.#bound.plan.plan,
-      this.#readsByKeyLocks,
-    );
-    return chain(opened, (context) => this.#read(statement, context));
+    return chain(this.#open(statement), (context) => this.#read(statement, context));
   }
 
   #read(statement: StatementContext, context: ExecutionContext): ValueOrPromise<StatementOutcome> {

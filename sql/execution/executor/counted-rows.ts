@@ -4,9 +4,10 @@
  */
 
 import { chain, type ValueOrPromise } from '../../../base/index.ts';
-import { type Batch, type FieldType, type Operator, Values } from '../../../engine/index.ts';
+import { type Batch, type Operator, Values } from '../../../engine/index.ts';
 import type { PhysicalAggregate } from '../../planning/plan/physical-plan.ts';
 import type { OperatorFactory } from './execution-context.ts';
+import { ForwardingOperator } from './forwarding-operator.ts';
 
 /** `counting` is the ordinary aggregation, which returns one row with the count. */
 export function compileCountedRows(plan: PhysicalAggregate, counting: OperatorFactory): OperatorFactory {
@@ -21,29 +22,18 @@ export function compileCountedRows(plan: PhysicalAggregate, counting: OperatorFa
   };
 }
 
-class ReportingOperator implements Operator {
-  readonly output: readonly FieldType[];
-  readonly #counting: Operator;
-  readonly #tell: (records: number) => void;
+class ReportingOperator extends ForwardingOperator {
+  readonly #report: (records: number) => void;
 
-  constructor(counting: Operator, tell: (records: number) => void) {
-    this.output = counting.output;
-    this.#counting = counting;
-    this.#tell = tell;
+  constructor(counting: Operator, report: (records: number) => void) {
+    super(counting);
+    this.#report = report;
   }
 
-  open(): ValueOrPromise<void> {
-    return this.#counting.open();
-  }
-
-  next(): ValueOrPromise<Batch | null> {
-    return chain(this.#counting.next(), (batch) => {
-      if (batch !== null) this.#tell(Number(batch.columns[0]!.values[0]));
+  override next(): ValueOrPromise<Batch | null> {
+    return chain(this.input.next(), (batch) => {
+      if (batch !== null) this.#report(Number(batch.columns[0]!.values[0]));
       return batch;
     });
-  }
-
-  close(): ValueOrPromise<void> {
-    return this.#counting.close();
   }
 }

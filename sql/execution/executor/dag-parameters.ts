@@ -6,19 +6,13 @@
  */
 
 import type { KeyRange } from '../../../base/index.ts';
-import {
-  compileExpression,
-  type Datum,
-  deriveEvaluation,
-  type EvaluationContext,
-  type Expression,
-  SqlError,
-} from '../../../engine/index.ts';
+import { compileExpression, type Datum, type EvaluationContext, type Expression } from '../../../engine/index.ts';
 import type { DagExecutor, DagRequest, DagStream } from '../../../tikv-lite/index.ts';
 import { rewrite } from '../../planning/plan/expressions.ts';
 import type { PhysicalReader } from '../../planning/plan/physical-plan.ts';
 import { openDagRows, openLocalDagRows } from './dag-rows.ts';
 import type { ExecutionContext } from './execution-context.ts';
+import { tryEvaluate } from './prediction.ts';
 
 /** Runs one of a reader's DAGs with the parameters of one execution. */
 export type OpenDag = (dag: DagRequest, ranges: readonly KeyRange[]) => DagStream;
@@ -32,24 +26,14 @@ export function compileDagParameters(computed: PhysicalReader['computed']): (con
   }));
   const originals = new Map<DagRequest, DagRequest>();
 
-  const parametersOf = (evaluation: EvaluationContext): Datum[] | undefined => {
+  const parametersOf = (evaluation: EvaluationContext): Datum[] => {
     const parameters = evaluation.parameters.slice();
-    let hasWarned = false;
-    const hear = (): void => {
-      hasWarned = true;
-    };
-    const silent = deriveEvaluation(evaluation, { hear });
-    try {
-      for (const { slot, evaluateRow } of compiled) parameters[slot] = evaluateRow(NO_ROW, silent);
-    } catch (error) {
-      if (error instanceof SqlError) return undefined;
-      throw error;
-    }
-    return hasWarned ? undefined : parameters;
+    for (const { slot, evaluateRow } of compiled) parameters[slot] = evaluateRow(NO_ROW, evaluation);
+    return parameters;
   };
 
   return (context) => {
-    const parameters = parametersOf(context.evaluation);
+    const parameters = tryEvaluate(context.evaluation, parametersOf);
     return (dag, ranges) => {
       if (parameters !== undefined) return openDagRows(context, dag, ranges, parameters);
       const original = originals.get(dag) ?? withExpressions(dag, computed);

@@ -12,6 +12,7 @@ import type {
   FieldType,
   Operator,
 } from '../../../engine/index.ts';
+import { batchOf } from './table-access.ts';
 
 export interface GroupingSets {
   readonly groups: readonly CompiledExpression[];
@@ -58,10 +59,7 @@ export class Expand implements Operator {
         ...keys.map((values, i) => (set.includes(i) ? values.slice() : new Array<Datum>(length).fill(null))),
         new Array<Datum>(length).fill(level),
       ];
-      yield {
-        length,
-        columns: columns.map((values, i) => ({ kind: 'plain', type: this.output[i] as FieldType, values })),
-      };
+      yield batchOf(columns, this.output, length);
     }
   }
 

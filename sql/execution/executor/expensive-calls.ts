@@ -5,6 +5,7 @@
 
 import { type Expression, mayTakeLong, Paced } from '../../../engine/index.ts';
 import type { PhysicalPlan } from '../../planning/plan/physical-plan.ts';
+import { aggregationExpressions } from '../../planning/plan/plan-walk.ts';
 import type { OperatorFactory } from './execution-context.ts';
 
 /** `input` is one of the inputs of `plan`. */
@@ -36,13 +37,7 @@ function computedOfInput(plan: PhysicalPlan): readonly Expression[] {
     case 'apply':
       return plan.keys === undefined ? [] : [...plan.keys.left, ...plan.keys.right];
     case 'aggregate':
-      return [
-        ...plan.groupBy,
-        ...plan.aggregates.flatMap(({ descriptor: { args, orderBy } }) => [
-          ...args,
-          ...orderBy.map(({ expression }) => expression),
-        ]),
-      ];
+      return aggregationExpressions(plan);
     case 'expand':
       return plan.groups;
     case 'sort':

@@ -23,7 +23,9 @@ import {
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
 import { callsLong } from './expensive-calls.ts';
 import { compileJoinOptions } from './join-options.ts';
+import { endsLater, unionOfRanges } from './key-limits.ts';
 import { compileRanges, type RangeFunction } from './key-ranges.ts';
+import { OneBatch } from './one-batch.ts';
 import { rowLocks } from './scan-locker.ts';
 import type { RowGoal } from './scan-operator.ts';
 
@@ -103,7 +105,7 @@ class IndexJoin implements Operator {
       const { right, options, plan } = this.#join;
       this.#context.givenRanges.set(plan.number, this.#rangesFor(batch));
       this.#current = new HashJoin(
-        new GivenRows(this.#left.output, batch),
+        new OneBatch(this.#left.output, batch),
         right(this.#context),
         options,
         this.#context.evaluation,
@@ -148,50 +150,15 @@ class IndexJoin implements Operator {
       for (const { column, slot } of plan.bindings) parameters[slot] = batch.columns[column]?.values[row] ?? null;
       for (const range of ranges(evaluation)) {
         const known = found.get(range.start);
-        if (known === undefined || isLonger(range, known)) found.set(range.start, range);
+        if (known === undefined || endsLater(range, known)) found.set(range.start, range);
       }
     }
-    return disjoint([...found.values()].sort((a, b) => (a.start < b.start ? -1 : a.start > b.start ? 1 : 0)));
+    // Overlapping ranges are merged, so that no pair is read twice.
+    return unionOfRanges([...found.values()]);
   }
 
   async close(): Promise<void> {
     await this.#current?.close();
     await this.#left.close();
   }
-}
-
-function isLonger(one: KeyRange, other: KeyRange): boolean {
-  return other.end !== undefined && (one.end === undefined || one.end > other.end);
-}
-
-/** Merges overlapping ranges, so that no pair is read twice. */
-function disjoint(sorted: readonly KeyRange[]): readonly KeyRange[] {
-  const ranges: KeyRange[] = [];
-  for (const range of sorted) {
-    const last = ranges.at(-1);
-    if (last === undefined || (last.end !== undefined && last.end <= range.start)) ranges.push(range);
-    else if (isLonger(range, last)) ranges[ranges.length - 1] = { start: last.start, end: range.end };
-  }
-  return ranges;
-}
-
-/** An operator that returns one given batch. */
-class GivenRows implements Operator {
-  readonly output: readonly FieldType[];
-  #batch: Batch | null;
-
-  constructor(output: readonly FieldType[], batch: Batch) {
-    this.output = output;
-    this.#batch = batch;
-  }
-
-  open(): void {}
-
-  next(): Batch | null {
-    const batch = this.#batch;
-    this.#batch = null;
-    return batch;
-  }
-
-  close(): void {}
 }

@@ -15,10 +15,8 @@ import {
   type ValueOrPromise,
 } from '../../../base/index.ts';
 import {
-  type Batch,
   compileExpression,
   type Datum,
-  type FieldType,
   type IndexInfo,
   type Json,
   type Operator,
@@ -33,6 +31,8 @@ import { SpatialIndexCodec } from '../../schema/table/spatial-index.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import { countPairs } from './examined-rows.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
+import { ForwardingOperator } from './forwarding-operator.ts';
+import { unionOfRanges } from './key-limits.ts';
 import { compileRanges } from './key-ranges.ts';
 import { ScanLocker } from './scan-locker.ts';
 
@@ -135,7 +135,7 @@ function spatialSeeker(plan: PhysicalScan, { geometry, readsAllIf }: WindowSearc
       ranges.push(...inGroup);
       start = codec.entriesIn(spatialGroupOf(keyIn(first)), timeZone).end;
     }
-    const entries = joined(ranges).map((range) => codec.entriesIn(range, timeZone));
+    const entries = unionOfRanges(ranges).map((range) => codec.entriesIn(range, timeZone));
     return [{ index: codec.index, ranges: entries, keeps: (entry) => window.meets(keyIn(entry)) }];
   };
 }
@@ -190,44 +190,22 @@ async function recordsOf(
     }
   }
   const whole = sought.flatMap(({ index, ranges }) => (index === undefined ? ranges : []));
-  return joined([...whole, ...keys.map((start) => ({ start, end: nextKey(start) }))]);
+  return unionOfRanges([...whole, ...keys.map((start) => ({ start, end: nextKey(start) }))]);
 }
 
-function joined(ranges: KeyRange[]): readonly KeyRange[] {
-  const apart: KeyRange[] = [];
-  for (const range of ranges.sort((left, right) => (left.start < right.start ? -1 : 1))) {
-    const last = apart.at(-1);
-    if (last === undefined || (last.end !== undefined && last.end <= range.start)) apart.push(range);
-    else if (last.end !== undefined && (range.end === undefined || range.end > last.end))
-      apart[apart.length - 1] = { start: last.start, end: range.end };
-  }
-  return apart;
-}
-
-class IndexMergeOperator implements Operator {
-  readonly output: readonly FieldType[];
-  readonly #records: Operator;
+class IndexMergeOperator extends ForwardingOperator {
   readonly #context: ExecutionContext;
   readonly #find: () => Promise<readonly KeyRange[]>;
 
   constructor(records: Operator, context: ExecutionContext, find: () => Promise<readonly KeyRange[]>) {
-    this.output = records.output;
-    this.#records = records;
+    super(records);
     this.#context = context;
     this.#find = find;
   }
 
-  async open(): Promise<void> {
+  override async open(): Promise<void> {
     const ranges = await this.#find();
     this.#context.givenRanges.set(GIVEN_BY_FINDER, ranges);
-    await this.#records.open();
-  }
-
-  next(): ValueOrPromise<Batch | null> {
-    return this.#records.next();
-  }
-
-  close(): ValueOrPromise<void> {
-    return this.#records.close();
+    await this.input.open();
   }
 }

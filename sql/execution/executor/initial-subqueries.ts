@@ -46,22 +46,24 @@ function isCausedByData(error: unknown): error is SqlError {
   return DATA_ERROR_CLASSES.has(error.sqlState.slice(0, 2)) || CONVERSION_ERRORS.has(error.errno);
 }
 
+export type WriteOpener = (statement: StatementContext) => ValueOrPromise<ExecutionContext>;
+
 /**
- * Opens the execution of a write statement and evaluates its initial subqueries. `source` is the plan that finds the
- * rows to change.
+ * Returns a function that opens the execution of a write statement and evaluates its initial subqueries. `source` is
+ * the plan that finds the rows to change.
  */
-export function openWriting(
-  statement: StatementContext,
+export function writeOpener(
   slotCount: number,
   subqueries: readonly CompiledInitialSubquery[],
   tableReads: number,
   source?: PhysicalPlan,
   readsByKeyLocks = false,
-): ValueOrPromise<ExecutionContext> {
+): WriteOpener {
   const access = source?.kind === 'point-get' && subqueries.length === 0 ? 'write-one' : 'write';
-  return chain(openExecution(statement, slotCount, access, tableReads, readsByKeyLocks), (context) =>
-    subqueries.length === 0 ? context : evaluateInitial(subqueries, context).then(() => context),
-  );
+  return (statement) =>
+    chain(openExecution(statement, slotCount, access, tableReads, readsByKeyLocks), (context) =>
+      subqueries.length === 0 ? context : evaluateInitial(subqueries, context).then(() => context),
+    );
 }
 
 export async function evaluateSubquery(

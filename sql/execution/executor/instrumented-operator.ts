@@ -4,7 +4,9 @@
 
 import { isPromise, type ValueOrPromise } from '../../../base/index.ts';
 import type { Batch, Operator } from '../../../engine/index.ts';
+import { memoized } from '../../planning/plan/memoize.ts';
 import type { PhysicalPlan } from '../../planning/plan/physical-plan.ts';
+import { ForwardingOperator } from './forwarding-operator.ts';
 
 /** Statistics over all executions of one plan node. */
 export interface OperatorStatistics {
@@ -50,40 +52,32 @@ export class OperatorWatch {
 
   /** Returns a node's statistics, which alternative executors update directly. */
   countFor(plan: PhysicalPlan): OperatorStatistics {
-    let figures = this.#figures.get(plan);
-    if (figures === undefined) {
-      figures = { loops: 0, rows: 0, firstMs: 0, totalMs: 0 };
-      this.#figures.set(plan, figures);
-    }
-    return figures;
+    return memoized(this.#figures, plan, () => ({ loops: 0, rows: 0, firstMs: 0, totalMs: 0 }));
   }
 }
 
-class WatchedOperator implements Operator {
-  readonly output: Operator['output'];
-  readonly #operator: Operator;
+class WatchedOperator extends ForwardingOperator {
   readonly #figures: OperatorStatistics;
   readonly #clock: () => number;
   #spentMs = 0;
   #hasRows = false;
 
   constructor(operator: Operator, figures: OperatorStatistics, clock: () => number) {
-    this.output = operator.output;
-    this.#operator = operator;
+    super(operator);
     this.#figures = figures;
     this.#clock = clock;
   }
 
-  open(): ValueOrPromise<void> {
+  override open(): ValueOrPromise<void> {
     this.#figures.loops++;
     this.#spentMs = 0;
     this.#hasRows = false;
-    return this.#timed(this.#operator.open());
+    return this.#timed(this.input.open());
   }
 
-  next(): ValueOrPromise<Batch | null> {
+  override next(): ValueOrPromise<Batch | null> {
     const startMs = this.#clock();
-    const batch = this.#operator.next();
+    const batch = this.input.next();
     return isPromise(batch) ? batch.then((late) => this.#count(late, startMs)) : this.#count(batch, startMs);
   }
 
@@ -106,9 +100,5 @@ class WatchedOperator implements Operator {
     const spentMs = this.#clock() - startMs;
     this.#spentMs += spentMs;
     this.#figures.totalMs += spentMs;
-  }
-
-  close(): ValueOrPromise<void> {
-    return this.#operator.close();
   }
 }

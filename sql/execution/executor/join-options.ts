@@ -4,7 +4,6 @@ import {
   compileConjunction,
   compileExpression,
   fieldTypes,
-  type JoinKind,
   type JoinOptions,
   mayTakeLong,
 } from '../../../engine/index.ts';
@@ -12,22 +11,13 @@ import type {
   PhysicalApply,
   PhysicalHashJoin,
   PhysicalIndexJoin,
-  PhysicalJoinType,
   PhysicalLoopJoin,
 } from '../../planning/plan/physical-plan.ts';
-
-const joinKinds: Readonly<Record<PhysicalJoinType, JoinKind>> = {
-  inner: 'inner',
-  left: 'left',
-  semi: 'semi',
-  anti: 'anti',
-  'null-aware-anti': 'null-aware anti',
-};
 
 export function compileJoinOptions(plan: PhysicalHashJoin | PhysicalLoopJoin | PhysicalIndexJoin): JoinOptions {
   const keys = plan.kind === 'loop-join' ? { leftKeys: [], rightKeys: [], nullSafe: [] } : plan;
   return {
-    kind: joinKinds[plan.type],
+    kind: plan.type === 'null-aware-anti' ? 'null-aware anti' : plan.type,
     leftKeys: keys.leftKeys.map(compileExpression),
     rightKeys: keys.rightKeys.map(compileExpression),
     nullSafeKeys: keys.nullSafe.flatMap((nullSafe, i) => (nullSafe ? [i] : [])),

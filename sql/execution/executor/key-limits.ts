@@ -147,3 +147,18 @@ export function within(ranges: readonly KeyRange[], limits: KeyRange): readonly 
     }))
     .filter(({ start, end }) => end === undefined || start < end);
 }
+
+/** Sorts `ranges` in place, and returns them with overlapping ranges merged. */
+export function unionOfRanges(ranges: KeyRange[]): readonly KeyRange[] {
+  const union: KeyRange[] = [];
+  for (const range of ranges.sort((left, right) => (left.start < right.start ? -1 : 1))) {
+    const last = union.at(-1);
+    if (last === undefined || (last.end !== undefined && last.end <= range.start)) union.push(range);
+    else if (endsLater(range, last)) union[union.length - 1] = { start: last.start, end: range.end };
+  }
+  return union;
+}
+
+export function endsLater(one: KeyRange, other: KeyRange): boolean {
+  return other.end !== undefined && (one.end === undefined || one.end > other.end);
+}

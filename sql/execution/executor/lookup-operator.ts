@@ -121,7 +121,7 @@ export class LookupOperator implements Operator {
   }
 
   #records(handles: readonly Handle[]): ValueOrPromise<Group> {
-    const keys = handles.map((handle) => `${this.#recordPrefix}${encodeIntHandle(handle)}` as Key).sort(compareKeys);
+    const keys = handles.map((handle) => `${this.#recordPrefix}${encodeIntHandle(handle)}` as Key).sort();
     const ranges = keys.map((start): KeyRange => ({ start, end: nextKey(start) }));
     const rows = defined(this.#openDag, 'the lookup is open')(this.#reader.plan.dag, ranges);
     const collected = this.#collect(rows, []);
@@ -150,10 +150,6 @@ export class LookupOperator implements Operator {
     this.#ahead.length = 0;
     return this.#entries?.close();
   }
-}
-
-function compareKeys(left: Key, right: Key): number {
-  return left < right ? -1 : left > right ? 1 : 0;
 }
 
 /** Returns the rows of `batches` in the order of `handles`, without their last column, which is the handle. */

@@ -4,8 +4,9 @@
  */
 
 import { chain, type ValueOrPromise } from '../../../base/index.ts';
-import { type Batch, type FieldType, HashJoin, type JoinOptions, type Operator } from '../../../engine/index.ts';
+import { type Batch, HashJoin, type JoinOptions, type Operator } from '../../../engine/index.ts';
 import type { ExecutionContext } from './execution-context.ts';
+import { ForwardingOperator } from './forwarding-operator.ts';
 
 /** `isLeftOuter` tells that a nested-loop join would begin with the left side. */
 export function hashJoin(
@@ -21,66 +22,44 @@ export function hashJoin(
 }
 
 /** Can read its first batch before it is asked for it. */
-class ReadAhead implements Operator {
-  readonly output: readonly FieldType[];
-  readonly #source: Operator;
+class ReadAhead extends ForwardingOperator {
   #first: Batch | null | undefined;
   #hasBegun = false;
 
-  constructor(source: Operator) {
-    this.output = source.output;
-    this.#source = source;
-  }
-
-  open(): ValueOrPromise<void> {
+  override open(): ValueOrPromise<void> {
     this.#first = undefined;
     this.#hasBegun = false;
-    return this.#source.open();
+    return this.input.open();
   }
 
   /** Returns whether there is a row. */
   begin(): ValueOrPromise<boolean> {
     if (this.#hasBegun) return this.#first !== null;
     this.#hasBegun = true;
-    return chain(this.#source.next(), (first) => {
+    return chain(this.input.next(), (first) => {
       this.#first = first;
       return first !== null;
     });
   }
 
-  next(): ValueOrPromise<Batch | null> {
+  override next(): ValueOrPromise<Batch | null> {
     const first = this.#first;
     this.#hasBegun = true;
     if (first !== null) this.#first = undefined;
-    return first === undefined ? this.#source.next() : first;
-  }
-
-  close(): ValueOrPromise<void> {
-    return this.#source.close();
+    return first === undefined ? this.input.next() : first;
   }
 }
 
 /** Reads `source` only after the outer side has returned a row. */
-class After implements Operator {
-  readonly output: readonly FieldType[];
+class After extends ForwardingOperator {
   readonly #outer: ReadAhead;
-  readonly #source: Operator;
 
   constructor(outer: ReadAhead, source: Operator) {
-    this.output = source.output;
+    super(source);
     this.#outer = outer;
-    this.#source = source;
   }
 
-  open(): ValueOrPromise<void> {
-    return this.#source.open();
-  }
-
-  next(): ValueOrPromise<Batch | null> {
-    return chain(this.#outer.begin(), (hasRows) => (hasRows ? this.#source.next() : null));
-  }
-
-  close(): ValueOrPromise<void> {
-    return this.#source.close();
+  override next(): ValueOrPromise<Batch | null> {
+    return chain(this.#outer.begin(), (hasRows) => (hasRows ? this.input.next() : null));
   }
 }

@@ -5,15 +5,16 @@
  */
 
 import { chain, type Key, type ValueOrPromise } from '../../../base/index.ts';
-import type { Batch, Datum, FieldType, Operator, RowDecoder } from '../../../engine/index.ts';
+import type { Batch, Datum, Expression, FieldType, RowDecoder } from '../../../engine/index.ts';
 import type { PreparedQuery } from '../../planning/binder/prepare-query.ts';
 import { resultColumn } from '../../planning/binder/result-columns.ts';
-import type { PhysicalPlan, PhysicalPointGet } from '../../planning/plan/physical-plan.ts';
+import type { PhysicalPointGet } from '../../planning/plan/physical-plan.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import type { Need } from '../../statement/required-privileges.ts';
 import type { ResultColumn } from '../../statement/result.ts';
 import type { ExecutablePlan, StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
 import { compileKey, type KeyFunction } from './key-function.ts';
+import { OneBatch } from './one-batch.ts';
 
 interface PointShape {
   readonly get: PhysicalPointGet;
@@ -28,20 +29,9 @@ function pointShape({ plan, initial }: PreparedQuery): PointShape | undefined {
     return undefined;
   }
   if (get.index !== undefined && !get.index.primary) return undefined;
-  const offsets = plan.kind === 'project' ? projected(plan, get) : get.offsets;
-  return offsets === undefined || offsets.includes(-1) ? undefined : { get, offsets };
-}
-
-function projected(
-  plan: Extract<PhysicalPlan, { kind: 'project' }>,
-  get: PhysicalPointGet,
-): readonly number[] | undefined {
-  const offsets: number[] = [];
-  for (const expression of plan.expressions) {
-    if (expression.kind !== 'column') return undefined;
-    offsets.push(get.offsets[expression.index] ?? -1);
-  }
-  return offsets;
+  const offsetOf = (value: Expression): number => (value.kind === 'column' ? (get.offsets[value.index] ?? -1) : -1);
+  const offsets = plan.kind === 'project' ? plan.expressions.map(offsetOf) : get.offsets;
+  return offsets.includes(-1) ? undefined : { get, offsets };
 }
 
 /** Returns undefined if the query is more than a point read. */
@@ -107,25 +97,4 @@ export class PointSelectPlan implements ExecutablePlan {
   #outcome(batch: Batch | null): StatementOutcome {
     return { kind: 'rows', columns: this.columns, source: new OneBatch(this.#types, batch) };
   }
-}
-
-/** An operator that returns one given batch. */
-class OneBatch implements Operator {
-  readonly output: readonly FieldType[];
-  #batch: Batch | null;
-
-  constructor(output: readonly FieldType[], batch: Batch | null) {
-    this.output = output;
-    this.#batch = batch;
-  }
-
-  open(): void {}
-
-  next(): Batch | null {
-    const batch = this.#batch;
-    this.#batch = null;
-    return batch;
-  }
-
-  close(): void {}
 }

@@ -24,3 +24,15 @@ export function predictLeading<T>(from: number, end: number, predict: (at: numbe
   }
   return predictions;
 }
+
+/** Returns the result of `evaluate`, or undefined if it warns or throws a SQL error. Neither reaches the client. */
+export function tryEvaluate<T>(context: EvaluationContext, evaluate: (silent: EvaluationContext) => T): T | undefined {
+  let warnings = 0;
+  try {
+    const result = evaluate(deriveEvaluation(context, { hear: () => warnings++ }));
+    return warnings === 0 ? result : undefined;
+  } catch (error) {
+    if (error instanceof SqlError) return undefined;
+    throw error;
+  }
+}

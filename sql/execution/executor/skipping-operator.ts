@@ -8,6 +8,7 @@ import { type Key, type KeyRange, prefixNextKey } from '../../../base/index.ts';
 import { type Batch, type FieldType, type Operator, skipKeyPart, sliceBatch } from '../../../engine/index.ts';
 import { hasUnsignedSuffix, type KeyPart, rangeParts } from '../../planning/optimizer/access-path.ts';
 import type { KeySkipping, PhysicalScan } from '../../planning/plan/physical-plan.ts';
+import { firstPair } from '../../schema/catalog/range-scans.ts';
 import { countPairs } from './examined-rows.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
 import { GIVEN_BY_FINDER } from './index-merge-operator.ts';
@@ -115,19 +116,12 @@ class SkippingOperator implements Operator {
   /** Returns the prefix that the keys of the first group in the range share, or undefined if the range is empty. */
   async #seekGroup(range: KeyRange): Promise<Key | undefined> {
     const { parts, firstPart, skipping } = this.#compiled;
-    const scanner = this.#context.reader.scan(range, { limit: 1 });
-    try {
-      const pairs = await scanner.next(1);
-      countPairs(this.#context.statement, pairs);
-      const key = pairs[0]?.key;
-      if (key === undefined) return undefined;
-      const end = parts
-        .slice(0, skipping.parts)
-        .reduce((at, { descending }) => skipKeyPart(key, at, descending), firstPart);
-      return key.slice(0, end) as Key;
-    } finally {
-      scanner.close();
-    }
+    const pair = await firstPair(this.#context.reader, range);
+    if (pair === undefined) return undefined;
+    countPairs(this.#context.statement, [pair]);
+    const { key } = pair;
+    const end = parts.slice(0, skipping.parts).reduce((at, part) => skipKeyPart(key, at, part.descending), firstPart);
+    return key.slice(0, end) as Key;
   }
 
   #readsOf(group: Key, ranges: readonly KeyRange[]): readonly Read[] {

@@ -1,16 +1,10 @@
 /** Calls a stored function or LOAD_FILE() once, and returns its result as one row. */
 
 import { chain, type ValueOrPromise } from '../../../base/index.ts';
-import {
-  type Batch,
-  type CompiledExpression,
-  type FieldType,
-  type Operator,
-  RowStore,
-  type TypedValue,
-} from '../../../engine/index.ts';
+import type { Batch, CompiledExpression, FieldType, Operator, TypedValue } from '../../../engine/index.ts';
 import type { WaitingFunction } from '../../planning/plan/logical-plan.ts';
 import type { ExecutionContext } from './execution-context.ts';
+import { batchOf } from './table-access.ts';
 
 const NO_ROW = [] as const;
 
@@ -48,11 +42,7 @@ export class StoredCallOperator implements Operator {
       this.#program === 'load_file'
         ? statement.loadFile(args[0]?.value ?? null)
         : statement.callFunction(this.#program, args);
-    return chain(answer, (value) => {
-      const store = new RowStore(this.output);
-      store.appendRow([value]);
-      return store.view();
-    });
+    return chain(answer, (value) => batchOf([[value]], this.output, 1));
   }
 
   close(): void {

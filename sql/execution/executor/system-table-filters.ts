@@ -11,7 +11,6 @@ import {
   type CompiledExpression,
   compileExpression,
   compilePredicate,
-  deriveEvaluation,
   type EvaluationContext,
   type Expression,
   type FieldType,
@@ -19,12 +18,12 @@ import {
   groupKeyOf,
   mayTakeLong,
   operandsOf,
-  SqlError,
 } from '../../../engine/index.ts';
 import { impliedBy } from '../../planning/optimizer/rules/implied-conditions.ts';
 import { columnUids, conjuncts, isExecutionConstant, isVolatile, rewrite } from '../../planning/plan/expressions.ts';
 import type { PhysicalVirtualScan } from '../../planning/plan/physical-plan.ts';
 import type { ColumnFilter } from '../../schema/catalog/virtual-schema.ts';
+import { tryEvaluate } from './prediction.ts';
 import { batchOf } from './table-access.ts';
 
 /** Creates the filter for one execution of a scan. */
@@ -79,14 +78,7 @@ export function compileColumnFilter(condition: Expression): FilterFactory {
 /** Runs an evaluation, and returns undefined if it raises a warning or an error. */
 export function silently<T>(context: EvaluationContext, evaluate: (silent: EvaluationContext) => T): T | undefined {
   context.checkInterrupted();
-  let warnings = 0;
-  try {
-    const result = evaluate(deriveEvaluation(context, { hear: () => warnings++ }));
-    return warnings === 0 ? result : undefined;
-  } catch (error) {
-    if (error instanceof SqlError) return undefined;
-    throw error;
-  }
+  return tryEvaluate(context, evaluate);
 }
 
 /** Returns the constants of which the column must equal one, if the condition is `=`, IN or an OR of these. */

@@ -21,6 +21,7 @@ import { columnUids, isVolatile } from '../../planning/plan/expressions.ts';
 import type { PhysicalHashJoin, PhysicalPlan, PhysicalVirtualScan } from '../../planning/plan/physical-plan.ts';
 import type { ColumnFilter } from '../../schema/catalog/virtual-schema.ts';
 import type { ExecutionContext, JoinFilter } from './execution-context.ts';
+import { ForwardingOperator } from './forwarding-operator.ts';
 import { conditionsOn, overNames, scannedColumn, silently } from './system-table-filters.ts';
 
 /** If the input that supplies the keys has more rows than this, the other input is not filtered. */
@@ -174,31 +175,24 @@ function sizeOfScan(scan: PhysicalVirtualScan): number {
 }
 
 /** Reads the first rows of an input ahead, and then returns them in their order. */
-class BufferedInput implements Operator {
-  readonly output: readonly FieldType[];
-  readonly #input: Operator;
+class BufferedInput extends ForwardingOperator {
   #batches: Batch[] = [];
   #rows = 0;
   #returned = 0;
   #hasEnded = false;
 
-  constructor(input: Operator) {
-    this.output = input.output;
-    this.#input = input;
-  }
-
-  open(): ValueOrPromise<void> {
+  override open(): ValueOrPromise<void> {
     this.#batches = [];
     this.#rows = 0;
     this.#returned = 0;
     this.#hasEnded = false;
-    return this.#input.open();
+    return this.input.open();
   }
 
   /** Returns all batches of the input, or undefined if it has more than `MAX_KEY_ROWS` rows. */
   readAhead(): ValueOrPromise<readonly Batch[] | undefined> {
     while (!this.#hasEnded && this.#rows <= MAX_KEY_ROWS) {
-      const batch = this.#input.next();
+      const batch = this.input.next();
       if (isPromise(batch)) return batch.then((arrived) => this.#add(arrived)).then(() => this.readAhead());
       this.#add(batch);
     }
@@ -211,42 +205,39 @@ class BufferedInput implements Operator {
     this.#rows += batch?.length ?? 0;
   }
 
-  next(): ValueOrPromise<Batch | null> {
+  override next(): ValueOrPromise<Batch | null> {
     return chain(
       this.readAhead(),
-      () => this.#batches[this.#returned++] ?? (this.#hasEnded ? null : this.#input.next()),
+      () => this.#batches[this.#returned++] ?? (this.#hasEnded ? null : this.input.next()),
     );
   }
 
-  close(): ValueOrPromise<void> {
+  override close(): ValueOrPromise<void> {
     this.#batches = [];
-    return this.#input.close();
+    return this.input.close();
   }
 }
 
 /** Opens an input only when its first rows are needed, after giving its system tables the keys of the other input. */
-class FilteredInput implements Operator {
-  readonly output: readonly FieldType[];
-  readonly #input: Operator;
+class FilteredInput extends ForwardingOperator {
   readonly #other: BufferedInput;
   readonly #keys: readonly FilteringKey[];
   readonly #context: ExecutionContext;
   #isOpen = false;
 
   constructor(input: Operator, other: BufferedInput, keys: readonly FilteringKey[], context: ExecutionContext) {
-    this.output = input.output;
-    this.#input = input;
+    super(input);
     this.#other = other;
     this.#keys = keys;
     this.#context = context;
   }
 
-  open(): ValueOrPromise<void> {
+  override open(): ValueOrPromise<void> {
     return this.close();
   }
 
-  next(): ValueOrPromise<Batch | null> {
-    if (this.#isOpen) return this.#input.next();
+  override next(): ValueOrPromise<Batch | null> {
+    if (this.#isOpen) return this.input.next();
     return chain(this.#other.readAhead(), (batches) => {
       const { joinFilters, evaluation } = this.#context;
       for (const key of this.#keys) {
@@ -254,14 +245,14 @@ class FilteredInput implements Operator {
         joinFilters.set(key, filter === undefined ? [] : key.scanned.map((column) => ({ ...column, filter })));
       }
       this.#isOpen = true;
-      return chain(this.#input.open(), () => this.#input.next());
+      return chain(this.input.open(), () => this.input.next());
     });
   }
 
-  close(): ValueOrPromise<void> {
+  override close(): ValueOrPromise<void> {
     if (!this.#isOpen) return undefined;
     this.#isOpen = false;
-    return this.#input.close();
+    return this.input.close();
   }
 }
 

@@ -1,6 +1,5 @@
 /** Utility functions for batches of rows read from a table. */
 
-import type { Key, KvPair } from '../../../base/index.ts';
 import type { Batch, Datum, FieldType } from '../../../engine/index.ts';
 
 export function batchOf(vectors: readonly Datum[][], types: readonly FieldType[], length: number): Batch {
@@ -20,8 +19,4 @@ export function valuesAt(values: readonly Datum[], rows: readonly number[]): Dat
   const found = new Array<Datum>(rows.length);
   for (let i = 0; i < rows.length; i++) found[i] = values[rows[i] as number] as Datum;
   return found;
-}
-
-export function keysOf(pairs: readonly KvPair[]): Key[] {
-  return pairs.map((pair) => pair.key);
 }

@@ -15,7 +15,6 @@ import {
   type Operator,
   parseSearch,
   prefixName,
-  RowStore,
   recordRange,
   SearchedRow,
   type SearchNode,
@@ -27,6 +26,7 @@ import type { PhysicalTextSearch } from '../../planning/plan/physical-plan.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import { searchedWords, type WordIndex } from '../../schema/table/word-index.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
+import { batchOf } from './table-access.ts';
 
 /** The estimated memory of the parsed search string, per character. */
 const BYTES_PER_CHARACTER = 100;
@@ -90,11 +90,11 @@ class TextSearchOperator implements Operator {
     checkMemoryFor(this.#context.evaluation.memory, BYTES_PER_CHARACTER * text.length);
     const { mode, table, index } = this.#plan;
     let nodes = parseSearch(text, mode === 'boolean', this.#words);
-    await this.#look(nodes);
+    await this.#readPostings(nodes);
     let handles = candidates(nodes, this.#postings);
     if (mode === 'expansion') {
       nodes = await this.#expand(nodes, handles);
-      await this.#look(nodes);
+      await this.#readPostings(nodes);
       handles = candidates(nodes, this.#postings);
     }
     const counts: Record<string, number> = {};
@@ -110,13 +110,11 @@ class TextSearchOperator implements Operator {
       counts,
     };
     this.#context.givenRanges.set(this.#plan.number, this.#rangesOf(handles));
-    const store = new RowStore(this.output);
-    store.appendRow([JSON.stringify(figures)]);
-    return store.view();
+    return batchOf([[JSON.stringify(figures)]], this.output, 1);
   }
 
   /** Loads the posting lists of the query's words. */
-  async #look(nodes: readonly SearchNode[]): Promise<void> {
+  async #readPostings(nodes: readonly SearchNode[]): Promise<void> {
     const names = new Set(namesIn(nodes).filter((name) => !this.#postings.has(name)));
     for (const name of names) this.#postings.set(name, { rows: 0, handles: new Set() });
     if (this.#index === undefined) return names.size === 0 ? undefined : this.#readTable(names);

@@ -37,7 +37,7 @@ function stepOf(plan: PhysicalPlan): JsonObject {
     case 'reader':
       return { table: tableOf(plan.scan, accessOf(plan.scan), { ...plan.scan, passingRows: plan.estimatedRows }) };
     case 'point-get':
-      return { table: tableOf({ ...plan, index: plan.index }, 'const', plan) };
+      return { table: tableOf(plan, 'const', plan) };
     case 'virtual-scan':
     case 'json-table':
       return { table: { table_name: plan.alias, access_type: 'ALL' } };
@@ -72,10 +72,7 @@ function stepOf(plan: PhysicalPlan): JsonObject {
 
 type Accessed = Pick<PhysicalScan, 'alias' | 'table' | 'index' | 'offsets' | 'conditions'>;
 
-interface RowCounts {
-  readonly estimatedRows: number;
-  readonly passingRows?: number | undefined;
-}
+type RowCounts = Pick<PhysicalScan, 'estimatedRows' | 'passingRows'>;
 
 function tableOf(access: Accessed, type: string, { estimatedRows, passingRows }: RowCounts): JsonObject {
   const rows = Math.max(1, estimatedRows);

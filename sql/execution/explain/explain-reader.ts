@@ -3,11 +3,11 @@
  * the operators that run in the stores (task `cop[tikv]`), with the scan last.
  */
 
-import { type Expression, printExpression } from '../../../engine/index.ts';
+import { printExpression } from '../../../engine/index.ts';
 import type { DagExecutor, DagRequest } from '../../../tikv-lite/index.ts';
 import { isRestricted } from '../../planning/plan/key-ranges.ts';
 import type { PhysicalReader } from '../../planning/plan/physical-plan.ts';
-import { rangeText } from '../../planning/plan/range-text.ts';
+import { listText, rangeText, sortText } from '../../planning/plan/range-text.ts';
 
 export interface ReaderStep {
   readonly name: string;
@@ -39,7 +39,7 @@ export function readerLines(plan: PhysicalReader, object: string, table: string)
   };
   const steps = ({ executors }: DagRequest): ReaderStep[] =>
     executors.toReversed().map((executor) => ({
-      name: nameOf(executor),
+      name: EXECUTOR_NAMES[executor.kind],
       task: 'cop[tikv]',
       rows: estimatedRows,
       object: '',
@@ -56,40 +56,27 @@ export function readerLines(plan: PhysicalReader, object: string, table: string)
   };
 }
 
-function nameOf(executor: DagExecutor): string {
-  switch (executor.kind) {
-    case 'selection':
-      return 'Selection';
-    case 'projection':
-      return 'Projection';
-    case 'aggregation':
-      return 'HashAgg';
-    case 'top-n':
-      return 'TopN';
-    case 'limit':
-      return 'Limit';
-  }
-}
-
-function list(expressions: readonly Expression[]): string {
-  return expressions.map((expression) => printExpression(expression)).join(', ');
-}
+const EXECUTOR_NAMES: Readonly<Record<DagExecutor['kind'], string>> = {
+  selection: 'Selection',
+  projection: 'Projection',
+  aggregation: 'HashAgg',
+  'top-n': 'TopN',
+  limit: 'Limit',
+};
 
 function infoOf(executor: DagExecutor): string {
   switch (executor.kind) {
     case 'selection':
-      return list(executor.conditions);
+      return listText(executor.conditions);
     case 'projection':
-      return list(executor.expressions);
+      return listText(executor.expressions);
     case 'aggregation': {
-      const calls = executor.aggregates.map(({ name, args }) => `${name}(${args.length === 0 ? '1' : list(args)})`);
-      const groups = executor.groupBy.length === 0 ? [] : [`group by: ${list(executor.groupBy)}`];
+      const calls = executor.aggregates.map(({ name, args }) => `${name}(${args.length === 0 ? '1' : listText(args)})`);
+      const groups = executor.groupBy.length === 0 ? [] : [`group by: ${listText(executor.groupBy)}`];
       return [...groups, ...calls].join(', ');
     }
     case 'top-n':
-      return executor.items
-        .map(({ expression, descending }) => `${printExpression(expression)}${descending ? ' desc' : ''}`)
-        .join(', ');
+      return sortText(executor.items);
     case 'limit':
       return `offset:${executor.offset === undefined ? 0 : printExpression(executor.offset)}, count:${printExpression(executor.count)}`;
   }

@@ -26,24 +26,9 @@ import { compilePartitions } from '../executor/partition-pruning.ts';
 import { columnSource } from './column-names.ts';
 import { mergedKeys } from './index-merge-text.ts';
 
-export const TABLE_COLUMNS = [
-  'id',
-  'select_type',
-  'table',
-  'partitions',
-  'type',
-  'possible_keys',
-  'key',
-  'key_len',
-  'ref',
-  'rows',
-  'filtered',
-  'Extra',
-] as const;
-
 const NAME = fieldTypes.varchar(4096);
 
-export const TABLE_TYPES: Readonly<Record<(typeof TABLE_COLUMNS)[number], FieldType>> = {
+export const TABLE_TYPES = {
   id: fieldTypes.bigint({ unsigned: true }),
   select_type: NAME,
   table: NAME,
@@ -56,7 +41,9 @@ export const TABLE_TYPES: Readonly<Record<(typeof TABLE_COLUMNS)[number], FieldT
   rows: fieldTypes.bigint({ unsigned: true }),
   filtered: { ...fieldTypes.double(), length: 5, scale: 2 },
   Extra: NAME,
-};
+} satisfies Record<string, FieldType>;
+
+export const TABLE_COLUMNS = Object.keys(TABLE_TYPES) as readonly (keyof typeof TABLE_TYPES)[];
 
 export type TableRow = readonly (string | number | null)[];
 
@@ -128,16 +115,12 @@ function rowsOf(plan: PhysicalPlan, above: Above): readonly TableRow[] {
       ];
     case 'loop-join':
       return [...rowsOf(plan.left, above), ...rowsOf(plan.right, { ...above, extra: ['Using join buffer'] })];
-    case 'index-join': {
-      const bound = new Map(above.bound);
-      for (const { column, slot } of plan.bindings) bound.set(slot, nameOf(plan.left, column));
-      return [...rowsOf(plan.left, above), ...rowsOf(plan.right, { ...above, extra: [], bound })];
-    }
+    case 'index-join':
     case 'apply': {
       if (plan.right.kind === 'stored-call' || plan.right.kind === 'values') return rowsOf(plan.left, above);
       const bound = new Map(above.bound);
       for (const { column, slot } of plan.bindings) bound.set(slot, nameOf(plan.left, column));
-      const isJoin = plan.mode.kind === 'join';
+      const isJoin = plan.kind === 'index-join' || plan.mode.kind === 'join';
       const inner = isJoin
         ? { ...above, extra: [], bound }
         : { ...above, id: above.id + 1, type: 'DEPENDENT SUBQUERY', extra: [], bound };
@@ -150,28 +133,17 @@ function rowsOf(plan: PhysicalPlan, above: Above): readonly TableRow[] {
       return rowsOf(plan.child, plan.groupBy.length === 0 ? above : withExtra(above, 'Using temporary'));
     case 'distinct':
       return rowsOf(plan.child, withExtra(above, 'Using temporary'));
-    case 'filter': {
-      const [first, ...others] = rowsOf(plan.child, withExtra(above, 'Using where'));
-      return first === undefined ? [] : [first, ...others];
-    }
+    case 'filter':
+      return rowsOf(plan.child, withExtra(above, 'Using where'));
     case 'set-operation': {
-      const [first, ...others] = plan.children;
       const name = plan.operator.toUpperCase();
       const ids = plan.children.map((_, i) => above.id + i).join(',');
-      return [
-        ...(first === undefined
-          ? []
-          : rowsOf(first, { ...above, type: above.type === 'SIMPLE' ? 'PRIMARY' : above.type, extra: [] })),
-        ...others.flatMap((child, i) => rowsOf(child, { ...above, id: above.id + i + 1, type: name, extra: [] })),
-        ...(plan.all
-          ? []
-          : [
-              row(
-                { ...above, type: `${name} RESULT` },
-                { id: null, table: `<${name.toLowerCase()}${ids}>`, type: 'ALL', Extra: 'Using temporary' },
-              ),
-            ]),
-      ];
+      const firstType = above.type === 'SIMPLE' ? 'PRIMARY' : above.type;
+      const rows = plan.children.flatMap((child, i) =>
+        rowsOf(child, { ...above, id: above.id + i, type: i === 0 ? firstType : name, extra: [] }),
+      );
+      const result = { id: null, table: `<${plan.operator}${ids}>`, type: 'ALL', Extra: 'Using temporary' };
+      return plan.all ? rows : [...rows, row({ ...above, type: `${name} RESULT` }, result)];
     }
     default:
       return physicalChildren(plan).flatMap((child) => rowsOf(child, above));

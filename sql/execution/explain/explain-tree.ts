@@ -7,6 +7,7 @@ import type { Expression } from '../../../engine/index.ts';
 import { rangeParts } from '../../planning/optimizer/access-path.ts';
 import { shownCost } from '../../planning/optimizer/physical-cost.ts';
 import { isRestricted } from '../../planning/plan/key-ranges.ts';
+import type { SortItem } from '../../planning/plan/logical-plan.ts';
 import {
   type PhysicalHashJoin,
   type PhysicalLoopJoin,
@@ -80,11 +81,7 @@ function list(expressions: readonly Expression[], inputs: Inputs = NO_INPUT): st
 }
 
 function stepOf(plan: PhysicalPlan): Step {
-  const step = (text: string, ...children: readonly PhysicalPlan[]): Step => ({
-    text,
-    plan,
-    children: children.map(stepOf),
-  });
+  const step = (text: string): Step => ({ text, plan, children: physicalChildren(plan).map(stepOf) });
   switch (plan.kind) {
     case 'point-get':
       return step(pointText(plan));
@@ -101,64 +98,50 @@ function stepOf(plan: PhysicalPlan): Step {
     case 'json-table':
       return step('Materialize table function');
     case 'filter':
-      return step(`Filter: ${conditionText(plan.conditions, [plan.child])}`, plan.child);
+      return step(`Filter: ${conditionText(plan.conditions, [plan.child])}`);
     case 'project':
       return stepOf(plan.child);
     case 'hash-join':
     case 'loop-join':
       return { text: joinText(plan), plan, children: [stepOf(plan.left), hashed(plan)] };
     case 'index-join':
-      return step(JOINS[plan.type][1], plan.left, plan.right);
+      return step(JOINS[plan.type][1]);
     case 'apply':
-      if (plan.keys !== undefined) return step('Hash lookup of IN', plan.left, plan.right);
-      return step(
-        APPLIED[plan.mode.kind === 'join' && plan.mode.outer ? 'left' : plan.mode.kind],
-        plan.left,
-        plan.right,
-      );
+      if (plan.keys !== undefined) return step('Hash lookup of IN');
+      return step(APPLIED[plan.mode.kind === 'join' && plan.mode.outer ? 'left' : plan.mode.kind]);
     case 'aggregate': {
       const calls = plan.aggregates.map(
         ({ descriptor }) => `${descriptor.name}(${list(descriptor.args, [plan.child]) || '0'})`,
       );
       const text = plan.groupBy.length === 0 ? 'Aggregate' : 'Group aggregate';
-      return step(
-        calls.length === 0 ? `${text}: ${list(plan.groupBy, [plan.child])}` : `${text}: ${calls.join(', ')}`,
-        plan.child,
-      );
+      return step(calls.length === 0 ? `${text}: ${list(plan.groupBy, [plan.child])}` : `${text}: ${calls.join(', ')}`);
     }
     case 'expand':
-      return step('Repeat rows for ROLLUP', plan.child);
+      return step('Repeat rows for ROLLUP');
     case 'window':
-      return step(
-        `Window aggregate: ${plan.calls.map(({ descriptor }) => `${descriptor.name}()`).join(', ')}`,
-        plan.child,
-      );
+      return step(`Window aggregate: ${plan.calls.map(({ descriptor }) => `${descriptor.name}()`).join(', ')}`);
     case 'sort':
-      return step(`Sort: ${orderText(plan.items, [plan.child])}`, plan.child);
+      return step(`Sort: ${orderText(plan.items, [plan.child])}`);
     case 'top-n':
-      return step(
-        `Sort: ${orderText(plan.items, [plan.child])}, limit input to ${limitText(plan)} row(s) per chunk`,
-        plan.child,
-      );
+      return step(`Sort: ${orderText(plan.items, [plan.child])}, limit input to ${limitText(plan)} row(s) per chunk`);
     case 'limit':
-      return step(`${plan.offset === undefined ? 'Limit' : 'Limit/Offset'}: ${limitText(plan)} row(s)`, plan.child);
+      return step(`${plan.offset === undefined ? 'Limit' : 'Limit/Offset'}: ${limitText(plan)} row(s)`);
     case 'distinct':
-      return step('Temporary table with deduplication', plan.child);
+      return step('Temporary table with deduplication');
     case 'max-one-row':
-      return step('At most one row', plan.child);
+      return step('At most one row');
     case 'exchange':
       return step(
         `Exchange between the columnar nodes${plan.key === undefined ? '' : ` by ${list([plan.key], [plan.child])}`}`,
-        plan.child,
       );
     case 'set-operation': {
       const name = { union: 'Union', intersect: 'Intersect', except: 'Except' }[plan.operator];
-      return step(plan.all ? `${name} all` : `${name} materialize with deduplication`, ...plan.children);
+      return step(plan.all ? `${name} all` : `${name} materialize with deduplication`);
     }
     case 'cte-scan':
       return plan.plan === undefined
         ? step(`Scan new records on ${plan.alias}`)
-        : step(`Table scan on ${plan.alias}, materialized once`, plan.plan);
+        : step(`Table scan on ${plan.alias}, materialized once`);
     case 'recursive-cte':
       return {
         text: 'Materialize recursive CTE',
@@ -213,10 +196,7 @@ function conditionText(conditions: readonly Expression[], inputs: Inputs): strin
   return printed.length === 1 && printed[0]?.startsWith('(') === true ? printed[0] : `(${printed.join(' and ')})`;
 }
 
-function orderText(
-  items: readonly { readonly expression: Expression; readonly descending: boolean }[],
-  inputs: Inputs,
-): string {
+function orderText(items: readonly SortItem[], inputs: Inputs): string {
   return items
     .map(({ expression, descending }) => `${printOver(expression, inputs)}${descending ? ' DESC' : ''}`)
     .join(', ');

@@ -4,12 +4,12 @@
  */
 
 import { chain, type ValueOrPromise } from '../../../base/index.ts';
-import { type FieldType, fieldTypes, printExpression, sqlErrors, Values } from '../../../engine/index.ts';
+import { type FieldType, fieldTypes, sqlErrors, Values } from '../../../engine/index.ts';
 import type { ExplainStatement } from '../../../parser/index.ts';
 import type { PreparedQuery } from '../../planning/binder/prepare-query.ts';
 import { isRestricted } from '../../planning/plan/key-ranges.ts';
 import { type PhysicalPlan, type PhysicalReader, physicalChildren } from '../../planning/plan/physical-plan.ts';
-import { rangeText } from '../../planning/plan/range-text.ts';
+import { listText, rangeText, sortText } from '../../planning/plan/range-text.ts';
 import type { ResultColumn } from '../../statement/result.ts';
 import type { ExecutablePlan, StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
 import { okOutcome } from '../dml/write-outcome.ts';
@@ -50,21 +50,19 @@ export function explainPlan(
   if (into !== undefined) return storing(target, into, () => explainJson(plans[0], plans.slice(1)));
   switch (format ?? sessionFormat.toLowerCase()) {
     case 'tree':
-      return answering(target, TEXT_COLUMN, () => [[explainTree(plans.map(separateFilters), undefined)]]);
+      return returningRows(target, TEXT_COLUMN, () => [[explainTree(plans.map(separateFilters), undefined)]]);
     case 'json':
-      return answering(target, TEXT_COLUMN, () => [[explainJson(plans[0], plans.slice(1))]]);
+      return returningRows(target, TEXT_COLUMN, () => [[explainJson(plans[0], plans.slice(1))]]);
     case 'traditional':
     case 'traditional_strict':
-      return answering(
+      return returningRows(
         target,
         TABLE_COLUMNS,
         (statement) => tableRows(node, plans, statement, queryText()),
         TABLE_TYPES,
       );
     default:
-      return answering(target, SUMMARY_COLUMNS, () =>
-        plans.flatMap((plan) => describe(plan, '', '')).map(({ cells }) => cells),
-      );
+      return returningRows(target, SUMMARY_COLUMNS, () => plans.flatMap((plan) => describe(plan, '', '')));
   }
 }
 
@@ -100,12 +98,12 @@ function analyzePlan({ format }: ExplainStatement, target: ExecutablePlan): Exec
     throw sqlErrors.notSupportedYet(`EXPLAIN ANALYZE with ${format.toUpperCase()} format`);
   }
   if (!(target instanceof SelectPlan || target instanceof PointSelectPlan)) {
-    return answering(target, TEXT_COLUMN, () => [['<not executable by iterator executor>\n']]);
+    return returningRows(target, TEXT_COLUMN, () => [['<not executable by iterator executor>\n']]);
   }
   const { physical } = target;
   const analyze = (statement: StatementContext): Promise<string> =>
     analyzeQuery(physical, statement, (prepared) => new SelectPlan({ ...physical, ...prepared }));
-  const plan = answering(target, TEXT_COLUMN, async (statement) => [[await analyze(statement)]]);
+  const plan = returningRows(target, TEXT_COLUMN, async (statement) => [[await analyze(statement)]]);
   if (target instanceof PointSelectPlan || target.columnarTables.length === 0) return plan;
   return new AnalyzedSelect(physical, plan);
 }
@@ -127,7 +125,7 @@ class AnalyzedSelect extends SelectPlan {
 type Rows = readonly (readonly (string | number | null)[])[];
 
 /** Returns a plan that outputs `rows`. Explaining a view requires the privileges to see its definition. */
-function answering(
+function returningRows(
   target: ExecutablePlan,
   names: readonly string[],
   rows: (statement: StatementContext) => ValueOrPromise<Rows>,
@@ -168,7 +166,7 @@ function answering(
 /** EXPLAIN … INTO, which stores the text in a user variable instead of returning it. */
 function storing(target: ExecutablePlan, variable: string, text: () => string): ExecutablePlan {
   return {
-    ...answering(target, [], () => []),
+    ...returningRows(target, [], () => []),
     execute: ({ evaluation }) => {
       evaluation.session.setUserVariable(variable, { value: text(), type: fieldTypes.longtext() });
       return okOutcome({});
@@ -176,38 +174,38 @@ function storing(target: ExecutablePlan, variable: string, text: () => string): 
   };
 }
 
-interface Line {
-  readonly depth: number;
-  readonly cells: readonly string[];
-}
+type Line = readonly string[];
 
-function describe(plan: PhysicalPlan, first: string, rest: string, depth = 0): Line[] {
-  if (plan.kind === 'reader') return describeReader(plan, first, rest, depth);
+function describe(plan: PhysicalPlan, first: string, rest: string): Line[] {
+  if (plan.kind === 'reader') return describeReader(plan, first, rest);
   const task = plan.kind === 'scan' && plan.isColumnar === true ? 'mpp[tiflash]' : 'root';
   const cells = [first + nameOf(plan), plan.estimatedRows.toFixed(2), task, objectOf(plan), infoOf(plan)];
   const children = physicalChildren(plan);
   const below = children.flatMap((child, i) => {
     const isLast = i === children.length - 1;
-    return describe(child, `${rest}${isLast ? '└─' : '├─'}`, `${rest}${isLast ? '  ' : '│ '}`, depth + 1);
+    return describe(child, `${rest}${isLast ? '└─' : '├─'}`, `${rest}${isLast ? '  ' : '│ '}`);
   });
-  return [{ depth, cells }, ...below];
+  return [cells, ...below];
 }
 
-function describeReader(plan: PhysicalReader, first: string, rest: string, depth: number): Line[] {
+function describeReader(plan: PhysicalReader, first: string, rest: string): Line[] {
   const { root, branches } = readerLines(plan, objectOf(plan.scan), objectOf({ ...plan.scan, index: undefined }));
-  const line = (branch: string, at: number, { name, rows, task, object, info }: ReaderStep): Line => ({
-    depth: at,
-    cells: [branch + name, rows.toFixed(2), task, object, info],
-  });
+  const line = (branch: string, { name, rows, task, object, info }: ReaderStep): Line => [
+    branch + name,
+    rows.toFixed(2),
+    task,
+    object,
+    info,
+  ];
   const below = branches.flatMap((steps, b) => {
     const isLast = b === branches.length - 1;
     return steps.map((step, i) => {
       const start =
         i === 0 ? `${rest}${isLast ? '└─' : '├─'}` : `${rest}${isLast ? '  ' : '│ '}${'  '.repeat(i - 1)}└─`;
-      return line(start, depth + 1 + i, step);
+      return line(start, step);
     });
   });
-  return [line(first, depth, root), ...below];
+  return [line(first, root), ...below];
 }
 
 const names: Readonly<Record<Exclude<PhysicalPlan['kind'], 'reader'>, string>> = {
@@ -257,34 +255,30 @@ function objectOf(plan: PhysicalPlan): string {
 }
 
 function infoOf(plan: PhysicalPlan): string {
-  const list = (expressions: readonly Parameters<typeof printExpression>[0][]): string =>
-    expressions.map((expression) => printExpression(expression)).join(', ');
   switch (plan.kind) {
     case 'scan': {
-      const filter = plan.conditions.length === 0 ? '' : `filter: ${list(plan.conditions)}`;
+      const filter = plan.conditions.length === 0 ? '' : `filter: ${listText(plan.conditions)}`;
       const order = plan.reverse ? 'descending' : '';
       return [rangeText(plan.ranges), order, filter].filter((part) => part !== '').join(' ');
     }
     case 'point-get':
-      return list(plan.key);
+      return listText(plan.key);
     case 'filter':
-      return list(plan.conditions);
+      return listText(plan.conditions);
     case 'project':
-      return list(plan.expressions);
+      return listText(plan.expressions);
     case 'hash-join':
     case 'index-join':
-      return `${plan.type} join, equal: ${list(plan.leftKeys)} = ${list(plan.rightKeys)}`;
+      return `${plan.type} join, equal: ${listText(plan.leftKeys)} = ${listText(plan.rightKeys)}`;
     case 'loop-join':
       return `${plan.type} join`;
     case 'apply':
       return plan.mode.kind;
     case 'aggregate':
-      return `group by: ${list(plan.groupBy)}, ${plan.aggregates.map(({ descriptor }) => descriptor.name).join(', ')}`;
+      return `group by: ${listText(plan.groupBy)}, ${plan.aggregates.map(({ descriptor }) => descriptor.name).join(', ')}`;
     case 'sort':
     case 'top-n':
-      return plan.items
-        .map((item) => `${printExpression(item.expression)}${item.descending ? ' desc' : ''}`)
-        .join(', ');
+      return sortText(plan.items);
     default:
       return '';
   }

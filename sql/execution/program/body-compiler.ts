@@ -3,6 +3,7 @@
 import { chain, type ValueOrPromise } from '../../../base/index.ts';
 import { type ColumnAssigner, type FieldType, fieldTypes, sqlErrors } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
+import { plainColumn } from '../../../parser/index.ts';
 import type { Activation, Code, Step, StepKind } from './activation.ts';
 import { assignerTo } from './assigner.ts';
 import { BodyCondition, BodyExpression, type BoundExpression } from './body-expression.ts';
@@ -59,7 +60,6 @@ export class BodyCompiler {
   #names = new NameScope();
   #handlers: HandlerScope | undefined;
   #labels: readonly Label[] = [];
-  #cursors = 0;
   /** By the cursors' numbers. */
   readonly #cursorQueries: CursorQuery[] = [];
   hasReturn = false;
@@ -157,10 +157,8 @@ export class BodyCompiler {
         this.#block(node);
         break;
       case 'if':
-        this.#branches(node.branches, node.otherwise, (when) => when);
-        break;
       case 'case-statement':
-        this.#case(node);
+        this.#branches(node);
         break;
       case 'loop':
       case 'while':
@@ -219,28 +217,11 @@ export class BodyCompiler {
     this.#place(end);
   }
 
-  #branches(
-    branches: readonly ast.BodyBranch[],
-    otherwise: readonly ast.BodyStatement[] | undefined,
-    conditionOf: (when: ast.Expression) => ast.Expression,
-    end: Target = { at: 0 },
-  ): void {
-    for (const { when, statements } of branches) {
-      const next: Target = { at: 0 };
-      this.#unless(conditionOf(when), next, end);
-      this.#compileAll(statements);
-      this.#jump(end);
-      this.#place(next);
-    }
-    if (otherwise !== undefined) this.#compileAll(otherwise);
-    this.#place(end);
-  }
-
-  #case(node: ast.CaseStatement): void {
+  #branches(node: ast.IfStatement | ast.CaseStatement): void {
     const end: Target = { at: 0 };
     const names = this.#names;
     this.#names = new NameScope(names);
-    const { operand } = node;
+    const operand = node.kind === 'if' ? undefined : node.operand;
     let conditionOf = (when: ast.Expression): ast.Expression => when;
     if (operand !== undefined) {
       // A hidden variable, whose name cannot occur in the source.
@@ -255,15 +236,7 @@ export class BodyCompiler {
           return after;
         });
       this.emit(keep, 'expression', end);
-      const { start, end: last } = operand;
-      const left: ast.ColumnReference = {
-        kind: 'column',
-        schema: undefined,
-        table: undefined,
-        name: { name, quoted: true },
-        start,
-        end: last,
-      };
+      const left = plainColumn({ name, quoted: true }, operand);
       conditionOf = (right) => ({ kind: 'binary', operator: '=', left, right, start: right.start, end: right.end });
     }
     for (const { when, statements } of node.branches) {
@@ -274,7 +247,7 @@ export class BodyCompiler {
       this.#place(next);
     }
     if (node.otherwise !== undefined) this.#compileAll(node.otherwise);
-    else {
+    else if (node.kind === 'case-statement') {
       const fail = (): never => {
         throw sqlErrors.spCaseNotFound();
       };
@@ -413,7 +386,7 @@ export class BodyCompiler {
   #declareCursor({ name: { name }, query }: ast.Declaration & { readonly kind: 'cursor' }): void {
     const { cursors } = this.#names;
     if (cursors.has(name.toLowerCase())) throw sqlErrors.spDupCurs(name);
-    const slot = this.#cursors++;
+    const slot = this.#cursorQueries.length;
     cursors.set(name.toLowerCase(), slot);
     const { tree, variables } = withPlaceholders(query, this.names);
     const statement: BodySql = { statement: tree, source: this.source, parameterCount: variables.length };

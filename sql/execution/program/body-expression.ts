@@ -35,13 +35,14 @@ const QUERIES: ReadonlySet<string> = new Set([
   'window-function',
 ]);
 
-interface Found {
+interface Dependencies {
   needsQuery: boolean;
   readsSystemVariables: boolean;
   readonly userVariables: string[];
 }
 
-function look(tree: unknown, found: Found): void {
+function dependenciesOf(tree: unknown): Dependencies {
+  const found: Dependencies = { needsQuery: false, readsSystemVariables: false, userVariables: [] };
   for (const node of treeNodes(tree)) {
     const kind = String(node.kind);
     if (QUERIES.has(kind)) found.needsQuery = true;
@@ -52,6 +53,7 @@ function look(tree: unknown, found: Found): void {
       if (isStoredCall(call) || functionTraits(call.name).waits) found.needsQuery = true;
     }
   }
+  return found;
 }
 
 type RowFunction = ReturnType<typeof compileExpression>['evaluateRow'];
@@ -81,8 +83,7 @@ export class BodyExpression {
   /** `isStrict` applies strict conversion, as is needed for a value that is assigned to a variable. */
   constructor(node: ast.Expression, source: Buffer, names: Names, isStrict = false) {
     this.#isStrict = isStrict;
-    const found: Found = { needsQuery: false, readsSystemVariables: false, userVariables: [] };
-    look(node, found);
+    const found = dependenciesOf(node);
     const { tree, variables } = found.needsQuery ? withPlaceholders(node, names) : withSlots(node, names);
     this.#node = tree;
     this.#variables = variables;
@@ -90,7 +91,7 @@ export class BodyExpression {
     this.#userVariables = found.userVariables;
     this.#readsSystemVariables = found.readsSystemVariables;
     this.#query = found.needsQuery
-      ? { ...asQuery(tree, source, variables.length), isStrict, isExpression: true }
+      ? { statement: queryOf([tree], tree), source, parameterCount: variables.length, isStrict, isExpression: true }
       : undefined;
   }
 
@@ -119,17 +120,12 @@ export class BodyExpression {
   }
 
   #bind(host: ProgramHost, types: readonly FieldType[]): BoundExpression {
-    const relation = { alias: '', database: '' };
-    const scope = FromScope.of(
+    const scope = FromScope.ofComputed(
       this.#variables.map((variable) => ({
         uid: variable.slot,
         type: variable.isUntyped === true ? (types[variable.slot] ?? variable.type) : variable.type,
         name: slotName(variable),
-        relation,
-        origin: undefined,
-        hidden: false,
       })),
-      relation,
     );
     const context = newBindContext({ ...host.environment(), parameterTypes: [] });
     const block = newBlock(undefined, undefined, scope);
@@ -168,7 +164,7 @@ export class BodyCondition {
   constructor(node: ast.Expression, source: Buffer, names: Names) {
     const { start, end } = node;
     const isTrue: ast.Expression = { kind: 'is', operand: node, test: 'true', negated: false, start, end };
-    this.#expression = new BodyExpression(needsQuery(node) ? isTrue : node, source, names);
+    this.#expression = new BodyExpression(dependenciesOf(node).needsQuery ? isTrue : node, source, names);
   }
 
   /** Returns false for NULL as well. */
@@ -178,15 +174,4 @@ export class BodyCondition {
     bound.test ??= compilePredicate(bound.expression).test;
     return bound.test(run.values, run.host.conditions);
   }
-}
-
-function needsQuery(node: ast.Expression): boolean {
-  const found: Found = { needsQuery: false, readsSystemVariables: false, userVariables: [] };
-  look(node, found);
-  return found.needsQuery;
-}
-
-/** Builds the statement `SELECT expression`. */
-function asQuery(expression: ast.Expression, source: Buffer, parameterCount: number): BodySql {
-  return { statement: queryOf([expression], expression), source, parameterCount };
 }

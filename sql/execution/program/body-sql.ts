@@ -6,6 +6,7 @@
 import { chain, type ValueOrPromise } from '../../../base/index.ts';
 import { type ColumnAssigner, type FieldType, sqlErrors, type TypedValue } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
+import { plainColumn } from '../../../parser/index.ts';
 import type { Activation, Step } from './activation.ts';
 import { assignerTo } from './assigner.ts';
 import type { BodyCompiler } from './body-compiler.ts';
@@ -23,7 +24,7 @@ export function compileSql(compiler: BodyCompiler, statement: ast.Statement): vo
       for (const assignment of statement.assignments) compileAssignment(compiler, assignment);
       break;
     case 'do':
-      for (const node of statement.expressions) compileDo(compiler, node);
+      for (const node of statement.expressions) emitEvaluation(compiler, node, () => undefined);
       break;
     case 'call':
       compileCall(compiler, statement);
@@ -72,7 +73,7 @@ function compileAssignment(compiler: BodyCompiler, assignment: ast.SetAssignment
   switch (assignment.kind) {
     case 'user-variable': {
       const { name } = assignment;
-      give(compiler, assignment.value, (run, value) => {
+      emitEvaluation(compiler, assignment.value, (run, value) => {
         run.host.setUserVariable(name, value);
         run.host.rowCount = 0;
       });
@@ -111,7 +112,7 @@ function compileNamed(
   }
   const word = named(compiler, value);
   const isVariable = word.kind === 'column' && variableOf(compiler.names, word) !== undefined;
-  give(compiler, isVariable ? word : value, (run, given) => run.host.assign(assignment, given));
+  emitEvaluation(compiler, isVariable ? word : value, (run, given) => run.host.assign(assignment, given));
 }
 
 /**
@@ -123,15 +124,7 @@ function named({ source }: BodyCompiler, value: ast.Expression): ast.Expression 
   const first = source[value.start];
   const isQuoted = first === 0x27 || (first === 0x22 && source[value.end - 1] === 0x22);
   if (isQuoted) return value;
-  const { start, end } = value;
-  return {
-    kind: 'column',
-    schema: undefined,
-    table: undefined,
-    name: { name: value.value, quoted: false },
-    start,
-    end,
-  };
+  return plainColumn({ name: value.value, quoted: false }, value);
 }
 
 /** Throws 1362 and 1363. */
@@ -148,7 +141,7 @@ function compileRowAssignment(
   compiler.setVariable(variable, strictly(compiler, value));
 }
 
-function give(
+function emitEvaluation(
   compiler: BodyCompiler,
   node: ast.Expression,
   take: (run: Activation, value: TypedValue) => ValueOrPromise<void>,
@@ -157,10 +150,6 @@ function give(
   const after = compiler.nextStep;
   const step: Step = (run) => chain(expression.evaluate(run), (value) => chain(take(run, value), () => after));
   compiler.emit(step, 'expression');
-}
-
-function compileDo(compiler: BodyCompiler, node: ast.Expression): void {
-  give(compiler, node, () => undefined);
 }
 
 /* ------------------------------------------------------------------ SELECT … INTO */

@@ -1,6 +1,7 @@
 /** Conditions in stored programs: handler lookup, and the errors that SIGNAL raises. */
 
 import { SqlError, type SqlWarning, type WarningLevel } from '../../../engine/index.ts';
+import type { HandlerCondition } from '../../../parser/index.ts';
 
 /** The items of SIGNAL … SET other than the error number and message, by lower-case name. */
 export type ConditionItems = Readonly<Record<string, string>>;
@@ -49,10 +50,7 @@ export function conditionOfWarning({ level, errno, message, sqlState, items }: S
   return { level, errno, message, sqlState: sqlState ?? general, items };
 }
 
-export type HandledCondition =
-  | { readonly kind: 'errno'; readonly errno: number }
-  | { readonly kind: 'sqlstate'; readonly sqlState: string }
-  | { readonly kind: 'sqlwarning' | 'not-found' | 'sqlexception' };
+export type HandledCondition = Exclude<HandlerCondition, { kind: 'named' }>;
 
 export interface Handler {
   readonly action: 'continue' | 'exit';

@@ -109,7 +109,7 @@ export function bindSortItem(binder: ExpressionBinder, item: ast.OrderItem): Sor
 function argumentAt(binder: ExpressionBinder, args: readonly Expression[], item: ast.OrderItem): SortItem | undefined {
   const { expression: ordinal, descending } = item;
   if (ordinal.kind !== 'integer') return undefined;
-  if (ordinal.slot >= 0) binder.context.fixedSlots.add(ordinal.slot);
+  binder.context.fixLiteral(ordinal);
   const expression = args[Number(ordinal.value) - 1];
   if (expression === undefined) throw sqlErrors.badField(String(ordinal.value), 'order clause');
   return { expression, descending };

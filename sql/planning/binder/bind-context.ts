@@ -216,12 +216,7 @@ export class BindContext {
     // A grant on today's view says nothing about what an earlier definition showed.
     if (this.#isRedefined(view.database, view.view))
       this.#sessionNeeds.push({ kind: 'view', ...view, definer: undefined, needs });
-    this.#environment = { ...outer, ...settings, needs, catalog: outer.catalog.stored };
-    try {
-      return bind();
-    } finally {
-      this.#environment = outer;
-    }
+    return this.#within({ ...outer, ...settings, needs, catalog: outer.catalog.stored }, bind);
   }
 
   /** Returns whether a name in a historical read now stands for another view, or was a view only then or is one only now. */
@@ -246,8 +241,12 @@ export class BindContext {
 
   /** Runs `bind` with the tables and views of an earlier time. */
   inPast<T>(catalog: PastSchema, bind: () => T): T {
+    return this.#within({ ...this.#environment, catalog }, bind);
+  }
+
+  #within<T>(environment: PlanEnvironment, bind: () => T): T {
     const outer = this.#environment;
-    this.#environment = { ...outer, catalog };
+    this.#environment = environment;
     try {
       return bind();
     } finally {
@@ -284,8 +283,7 @@ export class BindContext {
 
   /** Requires a privilege on a column. `isWildcard` means that the column comes from the expansion of `*`. */
   needsColumn(column: ScopeColumn, privilege: ColumnPrivilege = 'SELECT', isWildcard = false): void {
-    const { relation, name } = column;
-    if (relation.guarded !== undefined) this.needsNamed(relation.guarded, name, privilege, isWildcard);
+    this.needsNamed(column.relation.guarded, column.name, privilege, isWildcard);
   }
 
   needsNamed(table: GuardedTable | undefined, column: string, privilege: ColumnPrivilege, isWildcard = false): void {
@@ -297,8 +295,7 @@ export class BindContext {
    * learn which columns exist.
    */
   needsUnknownColumn(scope: FromScope, name: string): void {
-    const guarded = scope.relations[0]?.guarded;
-    if (guarded !== undefined) needColumn(this.#environment.needs, 'SELECT', guarded, name);
+    this.needsNamed(scope.relations[0]?.guarded, name, 'SELECT');
   }
 
   /** False if some literal of the statement is neither a parameter of the plan nor recorded as fixed. */
@@ -331,6 +328,11 @@ export class BindContext {
   get callsStoredFunctions(): boolean {
     this.#callsStoredFunctions ??= containsStoredCall(this.statement);
     return this.#callsStoredFunctions;
+  }
+
+  /** Records that the plan is valid only for this value of a literal. Other nodes are ignored. */
+  fixLiteral(node: object): void {
+    if ('slot' in node && typeof node.slot === 'number' && node.slot >= 0) this.fixedSlots.add(node.slot);
   }
 
   nextUid(): number {
@@ -400,8 +402,8 @@ export class BindContext {
   }
 
   /** Runs `bind` one nesting level deeper. As in MySQL, the limit is 63 levels. */
-  nested<T>(bind: () => T, tooDeep: () => Error): T {
-    if (this.#depth >= MAX_SUBQUERY_DEPTH) throw tooDeep();
+  nested<T>(bind: () => T): T {
+    if (this.#depth >= MAX_SUBQUERY_DEPTH) throw sqlErrors.tooHighLevelOfNestingForSelect();
     this.#depth++;
     try {
       return bind();

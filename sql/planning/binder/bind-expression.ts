@@ -22,6 +22,7 @@ import { quoteIdentifier } from '../../../parser/index.ts';
 import { textForBytes } from '../../statement/literal-collation.ts';
 import { columnOf, columnUids, coveredBy, isVolatile } from '../plan/expressions.ts';
 import type { PlanColumn } from '../plan/logical-plan.ts';
+import { memoized } from '../plan/memoize.ts';
 import type { PendingApply } from '../plan/plan-builders.ts';
 import { valueStep } from '../plan/plan-builders.ts';
 import { bindAggregate } from './bind-aggregate.ts';
@@ -30,11 +31,10 @@ import { bindSpecialForm } from './bind-functions.ts';
 import { bindIndexedExpression, withIndexedArrays } from './bind-indexed-expression.ts';
 import { bindLiteral } from './bind-literal.ts';
 import { bindComparison, bindInList } from './bind-rows.ts';
-import { bindExists, bindInSubquery, bindQuantified, bindScalarSubquery } from './bind-subquery.ts';
+import { bindExists, bindQuantified, bindScalarSubquery } from './bind-subquery.ts';
 import { bindWindowCall } from './bind-window.ts';
 import type { AggregateCollector, Block, EnclosingClause, WindowCollector } from './block.ts';
 import { columnDefault } from './column-default.ts';
-import { rowItems } from './compare-rows.ts';
 import { describeOperands, temporalOperands } from './parameter-types.ts';
 import { tableOfOrigin } from './result-columns.ts';
 import { type ClauseName, displayName, type ScopeColumn } from './scope.ts';
@@ -212,17 +212,17 @@ export class ExpressionBinder implements EnclosingClause {
       case 'inserted-value':
         return this.insertedValue(node.column) ?? this.#outerInsertedValue(node.column);
       case 'logical':
-        return this.#bindLogical(node);
+        return this.connect(node.operator, this.bindAll(node.operands));
       case 'unary':
         return this.#bindUnary(node);
       case 'binary':
         return this.#bindBinary(node);
       case 'quantified':
-        return bindQuantified(this, node);
+        return bindQuantified(this, node.left, node.query, node.operator, node.quantifier);
       case 'in-list':
-        return this.#negate(bindInList(this, node), node.negated);
+        return this.negate(bindInList(this, node), node.negated);
       case 'in-subquery':
-        return this.#negate(bindInSubquery(this, node), node.negated);
+        return this.negate(bindQuantified(this, node.operand, node.query, '=', 'any'), node.negated);
       case 'between':
         return this.#bindBetween(node);
       case 'row':
@@ -244,19 +244,16 @@ export class ExpressionBinder implements EnclosingClause {
     return nodes.map((node) => this.bind(node));
   }
 
-  #negate(expression: Expression, negated: boolean): Expression {
+  negate(expression: Expression, negated: boolean): Expression {
     return negated ? this.call('not', [expression]) : expression;
   }
 
   /** Folds the flat operand list into a balanced tree, so that long chains stay shallow. */
-  #bindLogical(node: ast.LogicalExpression): Expression {
-    const operands = this.bindAll(node.operands);
-    const fold = (from: number, to: number): Expression => {
-      if (to - from === 1) return operands[from] as Expression;
-      const middle = (from + to) >> 1;
-      return this.call(node.operator, [fold(from, middle), fold(middle, to)]);
-    };
-    return fold(0, operands.length);
+  connect(operator: 'and' | 'or', operands: readonly Expression[], from = 0, to = operands.length): Expression {
+    if (to - from === 1) return operands[from] as Expression;
+    const middle = (from + to) >> 1;
+    const left = this.connect(operator, operands, from, middle);
+    return this.call(operator, [left, this.connect(operator, operands, middle, to)]);
   }
 
   #bindUnary(node: ast.UnaryExpression): Expression {
@@ -291,10 +288,10 @@ export class ExpressionBinder implements EnclosingClause {
   }
 
   #bindBetween(node: ast.BetweenExpression): Expression {
-    if (rowItems(node.operand) !== undefined) throw sqlErrors.operandColumns(1);
+    if (node.operand.kind === 'row') throw sqlErrors.operandColumns(1);
     const operand = this.bind(node.operand);
     const bound = this.call('between', [operand, this.bind(node.low), this.bind(node.high)]);
-    return this.#negate(bound, node.negated);
+    return this.negate(bound, node.negated);
   }
 
   #bindColumn(reference: ast.ColumnReference): Expression {
@@ -382,7 +379,7 @@ export class ExpressionBinder implements EnclosingClause {
       index: found.uid,
       type: found.type,
       name: found.name,
-      source: sourceOf(found),
+      source: memoized(sources, found, sourceOf),
     };
     if (found.origin?.isUniqueTimestamp === true) return { ...column, isUniqueTimestamp: true };
     return found.coercibility === undefined ? column : { ...column, coercibility: found.coercibility };
@@ -460,17 +457,9 @@ export class ExpressionBinder implements EnclosingClause {
 const sources = new WeakMap<ScopeColumn, string>();
 
 /**
- * Returns the column's qualified name. It is cached, because a long condition references the same columns many times.
+ * Returns the column's qualified name. `sources` caches it, because a long condition names the same columns many times.
  */
-function sourceOf(column: ScopeColumn): string {
-  let source = sources.get(column);
-  if (source === undefined) {
-    const parts = [column.relation.database, column.relation.alias, column.name];
-    source = parts
-      .filter((part) => part !== '')
-      .map(quoteIdentifier)
-      .join('.');
-    sources.set(column, source);
-  }
-  return source;
+function sourceOf({ relation, name }: ScopeColumn): string {
+  const parts = [relation.database, relation.alias, name].filter((part) => part !== '');
+  return parts.map(quoteIdentifier).join('.');
 }

@@ -15,6 +15,7 @@ import type * as ast from '../../../parser/index.ts';
 import { isExecutionConstant } from '../plan/expressions.ts';
 import type { FrameBound, SortItem, WindowFrame } from '../plan/logical-plan.ts';
 import type { ExpressionBinder } from './bind-expression.ts';
+import { isNumber } from './parameter-types.ts';
 
 /** `name` is the window's name, for error messages. */
 export function bindFrame(
@@ -88,10 +89,6 @@ function isNegative(amount: Expression): boolean {
 
 function isTemporal({ class: kind }: FieldType): boolean {
   return kind === 'datetime' || kind === 'time';
-}
-
-function isNumber({ class: kind }: FieldType): boolean {
-  return kind === 'int' || kind === 'decimal' || kind === 'real';
 }
 
 /** Returns the ORDER BY item to which the offsets of a RANGE frame apply. */

@@ -5,6 +5,7 @@
 import { assertNever, defined } from '../../../base/index.ts';
 import { type Expression, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
+import { plainColumn } from '../../../parser/index.ts';
 import { refuseMerged } from '../../schema/catalog/merged-tables.ts';
 import type { PastSchema } from '../../schema/catalog/past-schema.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
@@ -21,7 +22,7 @@ import {
   noIndexHints,
   type PlanColumn,
 } from '../plan/logical-plan.ts';
-import { apply, applyPending, join, oneRow, type PendingApply, project, select } from '../plan/plan-builders.ts';
+import { applyPending, join, lateralJoin, oneRow, type PendingApply, project, select } from '../plan/plan-builders.ts';
 import { type BindContext, privilegeTargetOf } from './bind-context.ts';
 import { ExpressionBinder } from './bind-expression.ts';
 import { equivalentExpressions } from './bind-indexed-expression.ts';
@@ -40,7 +41,7 @@ import { roundMaterialized } from './materialized-digits.ts';
 import { fullOuterJoin, outerJoin } from './outer-join.ts';
 import { originOf, valueType } from './result-columns.ts';
 import { checkLockedNames, lockSources, rowLock } from './row-locks.ts';
-import { FromScope, type IndexedExpression, type Relation, type ScopeColumn } from './scope.ts';
+import { computedColumn, FromScope, type IndexedExpression, type Relation, type ScopeColumn } from './scope.ts';
 
 export interface BoundFrom {
   readonly plan: LogicalPlan;
@@ -71,20 +72,11 @@ export function bindFrom(
 function crossJoin(left: BoundFrom, reference: ast.TableReference, right: BoundFrom): BoundFrom {
   const scope = left.scope.join(right.scope);
   if (!isLateral(reference)) return { plan: join('inner', left.plan, right.plan, []), scope };
-  return { plan: applyJoin(left.plan, right.plan, false, []), scope };
+  return { plan: lateralJoin(left.plan, right.plan, false), scope };
 }
 
 function isLateral(reference: ast.TableReference): boolean {
   return (reference.kind === 'derived-table' && reference.lateral) || reference.kind === 'json-table';
-}
-
-function applyJoin(
-  left: LogicalPlan,
-  right: LogicalPlan,
-  outer: boolean,
-  conditions: readonly Expression[],
-): LogicalPlan {
-  return apply(left, right, { kind: 'join', outer, conditions }, right.columns);
 }
 
 function checkUniqueAliases(relations: readonly Relation[]): void {
@@ -411,18 +403,11 @@ function withFullJoinScope(
   const both = one.join(other);
   const names = commonNames(reference, one, other);
   if (names.length === 0) return { plan, scope: both };
-  const sources = names.map((name) => [one, other].map((side) => columnNamed(side, name, 'from clause')));
+  const sources = names.map((name) => [one, other].map((side) => columnNamed(side, name)));
   for (const column of sources.flat()) context.needsColumn(column);
   const values = sources.map((pair) => context.call('coalesce', pair.map(columnOf)));
-  const common = values.map(
-    ({ type }, i): ScopeColumn => ({
-      uid: context.nextUid(),
-      type,
-      name: sources[i]?.[0]?.name ?? '',
-      relation: { alias: '', database: '' },
-      origin: undefined,
-      hidden: false,
-    }),
+  const common = values.map(({ type }, i) =>
+    computedColumn({ uid: context.nextUid(), type, name: sources[i]?.[0]?.name ?? '' }, { alias: '', database: '' }),
   );
   const rest = both.visible.filter((column) => !sources.some((pair) => pair.includes(column)));
   const columns = [...plan.columns, ...common.map(({ uid, type, name }) => ({ uid, type, name }))];
@@ -444,12 +429,12 @@ function joinPlans(
     case 'inner':
     case 'cross':
     case 'straight': {
-      if (isLateral(reference.right)) return applyJoin(left, right, false, conditions);
+      if (isLateral(reference.right)) return lateralJoin(left, right, false, conditions);
       if (applies.length > 0) return select(applyPending(join('inner', left, right, []), applies), conditions);
       return join('inner', left, right, conditions, reference.type === 'straight');
     }
     case 'left':
-      if (isLateral(reference.right)) return applyJoin(left, right, true, conditions);
+      if (isLateral(reference.right)) return lateralJoin(left, right, true, conditions);
       return outerJoin(context, left, right, conditions, applies);
     case 'right':
       return outerJoin(context, right, left, conditions, applies);
@@ -484,10 +469,7 @@ function joinScopes(reference: ast.Join, left: FromScope, right: FromScope): Joi
     const isTurned = reference.natural && reference.type === 'right';
     return { all, result: isTurned ? coalescedScope(reference, leftAfter, rightAfter, []) : all, equalities: () => [] };
   }
-  const pairs = names.map((name) => ({
-    left: columnNamed(left, name, 'from clause'),
-    right: columnNamed(right, name, 'from clause'),
-  }));
+  const pairs = names.map((name) => ({ left: columnNamed(left, name), right: columnNamed(right, name) }));
   return {
     all,
     result: coalescedScope(reference, leftAfter, rightAfter, names),
@@ -503,17 +485,9 @@ function commonNames(reference: ast.Join, left: FromScope, right: FromScope): re
     .map((column) => column.name);
 }
 
-function columnNamed(scope: FromScope, name: string, clause: 'from clause'): ScopeColumn {
-  const reference: ast.ColumnReference = {
-    kind: 'column',
-    schema: undefined,
-    table: undefined,
-    name: { name, quoted: false },
-    start: 0,
-    end: 0,
-  };
-  const found = scope.find(reference, clause);
-  if (found === undefined) throw sqlErrors.badField(name, clause);
+function columnNamed(scope: FromScope, name: string): ScopeColumn {
+  const found = scope.find(plainColumn({ name, quoted: false }, { start: 0, end: 0 }), 'from clause');
+  if (found === undefined) throw sqlErrors.badField(name, 'from clause');
   return found;
 }
 
@@ -525,10 +499,9 @@ function coalescedScope(reference: ast.Join, left: FromScope, right: FromScope, 
   const lower = new Set(names.map((name) => name.toLowerCase()));
   const isCommon = (column: ScopeColumn): boolean => lower.has(column.name.toLowerCase());
   const kept = reference.type === 'right' ? right : left;
-  const common = kept.visible.filter(isCommon).map((column) => columnNamed(kept, column.name, 'from clause'));
-  const first = reference.type === 'right' ? right : left;
+  const common = kept.visible.filter(isCommon).map((column) => columnNamed(kept, column.name));
   const second = reference.type === 'right' ? left : right;
-  const rest = [...first.visible, ...second.visible].filter((column) => !isCommon(column));
+  const rest = [...kept.visible, ...second.visible].filter((column) => !isCommon(column));
   return new FromScope(
     [...left.columns, ...right.columns],
     [...common, ...rest],

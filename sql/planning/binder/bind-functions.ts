@@ -8,7 +8,6 @@ import {
   type Expression,
   type FieldType,
   fieldTypes,
-  findCharset,
   findCollation,
   type JsonNode,
   type JsonResponse,
@@ -26,6 +25,7 @@ import { textForBytes } from '../../statement/literal-collation.ts';
 import type { ExpressionBinder } from './bind-expression.ts';
 import { bindMatch } from './bind-match.ts';
 import { bindLoadFile, bindStoredCall } from './bind-stored-call.ts';
+import { checkedCollation, collationForCharset } from './column-type.ts';
 import { isConstantInsertId, isConstantVariable } from './session-constants.ts';
 import { isStoredCall } from './stored-calls.ts';
 
@@ -57,11 +57,7 @@ export function bindSpecialForm(binder: ExpressionBinder, node: SpecialForm): Ex
     case 'like':
       return bindLike(binder, node);
     case 'regexp':
-      return negate(
-        binder,
-        binder.call('regexp', [binder.bind(node.operand), binder.bind(node.pattern)]),
-        node.negated,
-      );
+      return binder.negate(binder.call('regexp', [binder.bind(node.operand), binder.bind(node.pattern)]), node.negated);
     case 'is':
       return binder.call(`is ${node.negated ? 'not ' : ''}${node.test}`, [binder.bind(node.operand)]);
     case 'member-of':
@@ -74,7 +70,7 @@ export function bindSpecialForm(binder: ExpressionBinder, node: SpecialForm): Ex
         return binder.call(`cast as ${node.type.name}`, [binder.bind(node.operand)]);
       return resolveCast(castOperand(binder, node), castType(binder, node.type));
     case 'convert-using':
-      return resolveConvertUsing(binder.bind(node.operand), collationOfCharset(node.charset));
+      return resolveConvertUsing(binder.bind(node.operand), collationForCharset(node.charset));
     case 'collate':
       return bindCollate(binder, node);
     case 'call':
@@ -91,7 +87,7 @@ export function bindSpecialForm(binder: ExpressionBinder, node: SpecialForm): Ex
     }
     case 'char': {
       const bytes = binder.call('char', binder.bindAll(node.args));
-      return node.charset === undefined ? bytes : resolveConvertUsing(bytes, collationOfCharset(node.charset), 4);
+      return node.charset === undefined ? bytes : resolveConvertUsing(bytes, collationForCharset(node.charset), 4);
     }
     case 'weight-string':
       return bindWeightString(binder, node);
@@ -151,10 +147,6 @@ function castOperand(binder: ExpressionBinder, { operand, timeZone }: ast.CastEx
   return binder.call('convert_tz', [bound, text(binder, String(value)), text(binder, '+00:00')]);
 }
 
-function negate(binder: ExpressionBinder, expression: Expression, negated: boolean): Expression {
-  return negated ? binder.call('not', [expression]) : expression;
-}
-
 function text(binder: ExpressionBinder, value: string): Expression {
   const type = fieldTypes.varchar(value.length, binder.context.environment.collationConnection);
   return { kind: 'constant', value, type: { ...type, nullable: false } };
@@ -179,7 +171,7 @@ function bindLike(binder: ExpressionBinder, node: ast.LikeExpression): Expressio
   const hasNone = binder.context.environment.sqlMode.noBackslashEscapes;
   if (node.escape !== undefined) args.push(escapeOf(fixed(binder).bind(node.escape), hasNone));
   else if (hasNone) args.push(text(binder, ''));
-  return negate(binder, binder.call('like', args), node.negated);
+  return binder.negate(binder.call('like', args), node.negated);
 }
 
 function bindCase(binder: ExpressionBinder, node: ast.CaseExpression): Expression {
@@ -213,16 +205,8 @@ function bindTrim(binder: ExpressionBinder, node: ast.TrimFunction): Expression 
 }
 
 function bindCollate(binder: ExpressionBinder, node: ast.CollateExpression): Expression {
-  const collation = findCollation(node.collation);
-  if (collation === undefined) throw sqlErrors.unknownCollation(node.collation);
+  const collation = checkedCollation(node.collation, undefined);
   return resolveCollate(binder.bind(node.operand), collation);
-}
-
-function collationOfCharset(charset: string): Collation {
-  const found = findCharset(charset);
-  const collation = found === undefined ? undefined : findCollation(found.defaultCollation);
-  if (collation === undefined) throw sqlErrors.unknownCharacterSet(charset);
-  return collation;
 }
 
 function bindJsonValue(binder: ExpressionBinder, node: ast.JsonValueFunction): Expression {
@@ -323,7 +307,7 @@ function castCollation(binder: ExpressionBinder, type: ast.CastType): Collation 
   const { collationConnection } = binder.context.environment;
   const charset = type.charset ?? collationConnection.charset;
   if (type.binaryCollation) return findCollation(`${charset}_bin`) ?? defaultCollation;
-  return type.charset === undefined ? collationConnection : collationOfCharset(type.charset);
+  return type.charset === undefined ? collationConnection : collationForCharset(type.charset);
 }
 
 function castDecimal(type: ast.CastType): FieldType {

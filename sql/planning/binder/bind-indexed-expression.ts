@@ -11,7 +11,7 @@ import {
   type TableInfo,
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
-import { quoteIdentifier } from '../../../parser/index.ts';
+import { isLeafKind, quoteIdentifier, treeNodes } from '../../../parser/index.ts';
 import { columnOf, columnUids } from '../plan/expressions.ts';
 import type { BindContext } from './bind-context.ts';
 import type { Block } from './block.ts';
@@ -25,20 +25,6 @@ interface Binder {
 }
 
 const CLAUSES: ReadonlySet<ClauseName> = new Set(['where clause', 'on clause', 'order clause']);
-
-/** Literals and plain column names are never the expression of a functional index. */
-const PLAIN: ReadonlySet<ast.Expression['kind']> = new Set([
-  'string',
-  'integer',
-  'decimal',
-  'float',
-  'bytes',
-  'null',
-  'boolean',
-  'temporal',
-  'parameter',
-  'column',
-]);
 
 /** For each function, the argument positions that may hold an indexed array. */
 const ARRAY_ARGUMENTS: Readonly<Record<string, readonly number[]>> = {
@@ -68,7 +54,8 @@ export function bindIndexedExpression(
   node: ast.Expression,
   bindPlain: () => Expression,
 ): Expression | undefined {
-  if (PLAIN.has(node.kind) || !CLAUSES.has(binder.clause)) return undefined;
+  // Literals and plain column names are never the expression of a functional index.
+  if (isLeafKind(node.kind) || !CLAUSES.has(binder.clause)) return undefined;
   // In ORDER BY, the replacement would no longer match the same expression in GROUP BY or DISTINCT.
   const isOrder = binder.clause === 'order clause' && binder.block.isUngrouped !== true;
   const found = matching(
@@ -152,17 +139,11 @@ function matching(
   );
   if (found.length === 0) return found;
   for (const column of named) context.needsColumn(column);
-  fixLiterals(context, node);
+  // The expression matches the index only with these literals.
+  for (const part of treeNodes(node)) context.fixLiteral(part);
   return found;
 }
 
 function isOfSameRow(one: ScopeColumn, other: ScopeColumn): boolean {
   return one.relation === other.relation && one.base?.relation === other.base?.relation;
-}
-
-/** Marks the plan as valid only for the current values of these literals. */
-function fixLiterals(context: BindContext, value: unknown): void {
-  if (value === null || typeof value !== 'object' || value instanceof Uint8Array) return;
-  if ('slot' in value && typeof value.slot === 'number' && value.slot >= 0) context.fixedSlots.add(value.slot);
-  for (const item of Object.values(value)) fixLiterals(context, item);
 }

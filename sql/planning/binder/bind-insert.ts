@@ -13,6 +13,7 @@ import {
   type TableInfo,
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
+import { columnAt } from '../plan/expressions.ts';
 import type { LogicalPlan } from '../plan/logical-plan.ts';
 import { oneRow, type PendingApply } from '../plan/plan-builders.ts';
 import { type BindContext, type PlanEnvironment, privilegeTargetOf } from './bind-context.ts';
@@ -112,12 +113,7 @@ export function* bindInsert(node: ast.Insert, environment: PlanEnvironment): Ste
     if (generated !== undefined) throw sqlErrors.nonDefaultValueForGeneratedColumn(generated.name, table.name);
     const types = bound.output.slice(offsets.length).map(({ column }) => column.type);
     read = addedScope(added, types, 2 * table.columns.length);
-    sourceItems = bound.output.slice(0, offsets.length).map(({ column }, index) => ({
-      kind: 'column',
-      index,
-      type: column.type,
-      name: column.name,
-    }));
+    sourceItems = bound.output.slice(0, offsets.length).map(({ column }, index) => columnAt(column, index));
     logical = bound.plan;
   }
   const write = {

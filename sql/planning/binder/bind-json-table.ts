@@ -16,12 +16,12 @@ import {
 import type * as ast from '../../../parser/index.ts';
 import { columnOf } from '../plan/expressions.ts';
 import type { JsonTablePlan, LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
-import { apply, applyPending, keep, oneRow, type PendingApply, project } from '../plan/plan-builders.ts';
+import { applyPending, keep, lateralJoin, oneRow, type PendingApply, project } from '../plan/plan-builders.ts';
 import type { BindContext } from './bind-context.ts';
 import { ExpressionBinder } from './bind-expression.ts';
 import type { Block } from './block.ts';
 import { columnType } from './column-type.ts';
-import { FromScope, type Relation, type ScopeColumn } from './scope.ts';
+import { FromScope } from './scope.ts';
 
 const MAX_NESTED_PARTS = 256;
 const NULL_RESPONSE: JsonResponse = { kind: 'null' };
@@ -39,13 +39,9 @@ export function bindJsonTable(
   const document = binder.bind(reference.document);
   const shape = new TableShape(context, alias);
   const part = shape.part(reference.path, reference.columns);
-  const relation: Relation = { alias, database: '' };
-  const scopeColumns = shape.columns.map(
-    ({ uid, type, name }): ScopeColumn => ({ uid, type, name, relation, origin: undefined, hidden: false }),
-  );
   const table: JsonTablePlan = { kind: 'json-table', columns: shape.columns, alias, document, part };
   const plan = applies.length === 0 ? table : withComputedDocument(context, table, applies);
-  return { plan, scope: FromScope.of(scopeColumns, relation) };
+  return { plan, scope: FromScope.ofComputed(shape.columns, alias) };
 }
 
 /** Computes a document that has subqueries or stored function calls before the table reads it. */
@@ -57,7 +53,7 @@ function withComputedDocument(
   const column: PlanColumn = { uid: context.nextUid(), type: table.document.type, name: 'document' };
   const source = project(applyPending(oneRow, applies), [column], [table.document]);
   const rows = { ...table, document: columnOf(column) };
-  return keep(apply(source, rows, { kind: 'join', outer: false, conditions: [] }, table.columns), table.columns);
+  return keep(lateralJoin(source, rows, false), table.columns);
 }
 
 class TableShape {

@@ -8,7 +8,7 @@ import type { Select } from '../../../parser/index.ts';
 import { readPrivileges } from '../../schema/privilege/read-tables.ts';
 import { columnOf } from '../plan/expressions.ts';
 import type { LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
-import { applyPending, type PendingApply, select } from '../plan/plan-builders.ts';
+import { applyPending, type PendingApply, project, select } from '../plan/plan-builders.ts';
 import type { BindContext } from './bind-context.ts';
 import { ExpressionBinder } from './bind-expression.ts';
 import { type BoundFrom, bindFrom } from './bind-from.ts';
@@ -73,12 +73,7 @@ function bindSelect(context: BindContext, node: Select): BoundSelect {
   const filtered = select(applyPending(from.plan, applies), conditions);
   if (added.length === 0) return { from, conditions, plan: filtered, columns };
   const expressions = [...filtered.columns.map(columnOf), ...computed];
-  const plan: LogicalPlan = {
-    kind: 'projection',
-    child: filtered,
-    columns: [...filtered.columns, ...added],
-    expressions,
-  };
+  const plan = project(filtered, [...filtered.columns, ...added], expressions);
   return { from, conditions, plan, columns };
 }
 

@@ -15,7 +15,7 @@ import type * as ast from '../../../parser/index.ts';
 import { isSameUnion } from '../../../parser/index.ts';
 import { columnOf, isVolatile } from '../plan/expressions.ts';
 import type { CteDefinition, LogicalPlan, PlanColumn, SetOperation, SortItem } from '../plan/logical-plan.ts';
-import { applyPending, keep, limit, oneRow, type PendingApply, project, sort } from '../plan/plan-builders.ts';
+import { applyPending, keep, oneRow, type PendingApply, project, sort } from '../plan/plan-builders.ts';
 import { columnReferences, containsNode, hasAggregate } from './ast-walk.ts';
 import { bindSortItem } from './bind-aggregate.ts';
 import type { BindContext } from './bind-context.ts';
@@ -34,20 +34,16 @@ import {
 import { isMaterializedQuery } from './materialized-derived-table.ts';
 import { roundMaterialized } from './materialized-digits.ts';
 import { checkRecursiveStep, mentionsOf } from './recursive-step.ts';
-import { FromScope, type ScopeColumn } from './scope.ts';
+import { FromScope } from './scope.ts';
 
 const noTail: QueryTail = { orderBy: [], limit: undefined, locking: [] };
 
 /** Binds a query into `block`, whose `outer` and `ctes` determine what the query may reference. */
 export function bindQuery(context: BindContext, node: ast.QueryExpression, block: Block): BoundQuery {
-  return context.nested(
-    () => {
-      const ctes = node.with === undefined ? block.ctes : bindWith(context, node.with, block);
-      const inner: Block = { ...block, ctes };
-      return bindBody(context, node.body, inner, { orderBy: node.orderBy, limit: node.limit, locking: node.locking });
-    },
-    () => sqlErrors.tooHighLevelOfNestingForSelect(),
-  );
+  return context.nested(() => {
+    const ctes = node.with === undefined ? block.ctes : bindWith(context, node.with, block);
+    return bindBody(context, node.body, { ...block, ctes }, node);
+  });
 }
 
 function bindBody(context: BindContext, body: ast.QueryBody, block: Block, tail: QueryTail): BoundQuery {
@@ -94,10 +90,7 @@ function withTail(context: BindContext, block: Block, bound: BoundQuery, tail: Q
     const order = outputOrder(context, block, bound.output, tail.orderBy, applies);
     plan = sort(applyPending(plan, applies), order);
   }
-  if (tail.limit !== undefined) {
-    const { count, offset } = bindLimit(context, tail.limit);
-    plan = limit(plan, count, offset);
-  }
+  plan = bindLimit(context, plan, tail.limit);
   return { plan: applies.length > 0 ? keep(plan, bound.plan.columns) : plan, output: bound.output };
 }
 
@@ -108,11 +101,10 @@ function outputOrder(
   orderBy: readonly ast.OrderItem[],
   applies: PendingApply[],
 ): readonly SortItem[] {
-  const relation = { alias: '', database: '' };
-  const columns = output.map(
-    ({ column, name }): ScopeColumn => ({ ...column, name, relation, origin: undefined, hidden: false }),
-  );
-  const scoped: Block = { ...block, scope: FromScope.of(columns, relation) };
+  const scoped: Block = {
+    ...block,
+    scope: FromScope.ofComputed(output.map(({ column, name }) => ({ ...column, name }))),
+  };
   const binder = new ExpressionBinder({
     context,
     block: scoped,
@@ -122,7 +114,7 @@ function outputOrder(
   });
   return orderBy.map((node) => {
     if (node.expression.kind !== 'integer') return bindSortItem(binder, node);
-    if (node.expression.slot >= 0) context.fixedSlots.add(node.expression.slot);
+    context.fixLiteral(node.expression);
     const item = output[Number(node.expression.value) - 1];
     if (item === undefined) throw sqlErrors.badField(String(node.expression.value), 'order clause');
     return { expression: columnOf(item.column), descending: node.descending };
@@ -309,14 +301,5 @@ function bindRecursive(
     distinct: !body.all,
     columns,
   };
-  return withTail(
-    context,
-    block,
-    { plan, output },
-    {
-      orderBy: table.query.orderBy,
-      limit: table.query.limit,
-      locking: [],
-    },
-  );
+  return withTail(context, block, { plan, output }, table.query);
 }

@@ -7,7 +7,7 @@ import { type Expression, sqlErrors } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import type { ExpressionBinder } from './bind-expression.ts';
 import { bindOperand } from './bind-subquery.ts';
-import { compareItems, rowItems } from './compare-rows.ts';
+import { compareItems } from './compare-rows.ts';
 
 export function bindComparison(
   binder: ExpressionBinder,
@@ -22,17 +22,11 @@ export function bindComparison(
 }
 
 export function bindInList(binder: ExpressionBinder, node: ast.InList): Expression {
-  const left = rowItems(node.operand);
-  if (left === undefined) {
+  if (node.operand.kind !== 'row') {
     for (const item of node.list) if (item.kind === 'row') throw sqlErrors.operandColumns(1);
     return binder.call('in', [binder.bind(node.operand), ...binder.bindAll(node.list)]);
   }
   const operand = bindOperand(binder, node.operand);
   const parts = node.list.map((item) => compareItems(binder, '=', operand, bindOperand(binder, item)));
-  const fold = (from: number, to: number): Expression => {
-    if (to - from === 1) return parts[from] as Expression;
-    const middle = (from + to) >> 1;
-    return binder.call('or', [fold(from, middle), fold(middle, to)]);
-  };
-  return fold(0, parts.length);
+  return binder.connect('or', parts);
 }

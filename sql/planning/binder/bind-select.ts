@@ -7,10 +7,10 @@
 import { type Expression, sqlErrors } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { ExpressionIndex } from '../plan/expression-index.ts';
-import { columnOf, columnUids, conjuncts, rewrite, touches } from '../plan/expressions.ts';
+import { columnOf, columnUids, conjuncts, type ExpressionMap, rewrite, touches } from '../plan/expressions.ts';
 import type { LogicalPlan, PlanColumn, SortItem, WindowPlan } from '../plan/logical-plan.ts';
 import { applyPending, keep, type PendingApply, select } from '../plan/plan-builders.ts';
-import { expressionsOf, mapFrame, mapWindowCall } from '../plan/plan-walk.ts';
+import { expressionsOf, mapWindow } from '../plan/plan-walk.ts';
 import { bindSortItem } from './bind-aggregate.ts';
 import type { BindContext } from './bind-context.ts';
 import { ExpressionBinder, type ExpressionBinderOptions } from './bind-expression.ts';
@@ -38,11 +38,7 @@ import { whereConditions } from './where-conditions.ts';
 const MAX_RESULT_COLUMNS = 65_536;
 
 /** ORDER BY, LIMIT and locking of the query expression around the block. */
-export interface QueryTail {
-  readonly orderBy: readonly ast.OrderItem[];
-  readonly limit: ast.Limit | undefined;
-  readonly locking: readonly ast.LockingClause[];
-}
+export type QueryTail = Pick<ast.QueryExpression, 'orderBy' | 'limit' | 'locking'>;
 
 /** The subqueries, aggregates and windows found in a block's expressions, grouped by the stage that computes them. */
 interface Stages {
@@ -237,10 +233,6 @@ function ordinalOf(expression: ast.Expression): number | undefined {
   return expression.kind === 'integer' ? Number(expression.value) : undefined;
 }
 
-function fixSlot(context: BindContext, expression: ast.Expression): void {
-  if ('slot' in expression && expression.slot >= 0) context.fixedSlots.add(expression.slot);
-}
-
 function bindGroupBy(
   context: BindContext,
   node: ast.Select,
@@ -256,7 +248,7 @@ function bindGroupBy(
   ]);
   return (node.groupBy?.items ?? []).map(({ expression }) => {
     const ordinal = ordinalOf(expression);
-    if (ordinal !== undefined) fixSlot(context, expression);
+    if (ordinal !== undefined) context.fixLiteral(expression);
     const bound =
       ordinal === undefined
         ? (selectedAmongTwins(options.block, expression) ?? binder.bind(expression))
@@ -316,7 +308,7 @@ function bindOrderBy(
   return orderBy.map((node, i) => {
     const ordinal = ordinalOf(node.expression);
     if (ordinal !== undefined) {
-      fixSlot(options.context, node.expression);
+      options.context.fixLiteral(node.expression);
       const item = items[ordinal - 1];
       if (item === undefined) throw sqlErrors.badField(String(ordinal), 'order clause');
       return { item: { expression: item.expression, descending: node.descending }, position: ordinal - 1 };
@@ -338,8 +330,6 @@ function argumentsOfAnyValue(expression: Expression): readonly number[] {
   return expression.name === 'any_value' ? [...columnUids(expression)] : expression.args.flatMap(argumentsOfAnyValue);
 }
 
-type Rewrite = (expression: Expression) => Expression;
-
 /** Rewrites an expression of an ungrouped query: ANY_VALUE(x) becomes x, and GROUPING throws 1111. */
 function withoutGroups(expression: Expression): Expression {
   return rewrite(expression, (node) => {
@@ -349,23 +339,14 @@ function withoutGroups(expression: Expression): Expression {
   });
 }
 
-function rewriteStage(stage: BlockExpressions, over: Rewrite): BlockExpressions {
+function rewriteStage(stage: BlockExpressions, over: ExpressionMap): BlockExpressions {
   const sortItem = ({ expression, descending }: SortItem): SortItem => ({ expression: over(expression), descending });
   return {
     items: stage.items.map((item) => ({ ...item, expression: over(item.expression) })),
     having: stage.having.map(over),
     qualify: stage.qualify.map(over),
     sorts: stage.sorts.map(({ item, position }) => ({ item: sortItem(item), position })),
-    windows: {
-      named: stage.windows.named,
-      windows: stage.windows.windows.map((window) => ({
-        ...window,
-        partitionBy: window.partitionBy.map(over),
-        orderBy: window.orderBy.map(sortItem),
-        frame: mapFrame(window.frame, over),
-        calls: window.calls.map(({ uid, descriptor }) => ({ uid, descriptor: mapWindowCall(descriptor, over) })),
-      })),
-    },
+    windows: { ...stage.windows, windows: stage.windows.windows.map((window) => mapWindow(window, over)) },
     applies: stage.applies,
   };
 }

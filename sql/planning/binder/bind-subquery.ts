@@ -7,13 +7,13 @@
 import type { FieldType, ParameterExpression } from '../../../engine/index.ts';
 import { booleanType, type Expression, sqlErrors } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
-import { columnOf } from '../plan/expressions.ts';
-import type { ApplyMode, LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
+import { columnOf, NEGATED } from '../plan/expressions.ts';
+import type { LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
 import { project } from '../plan/plan-builders.ts';
 import { hasSideEffects } from '../plan/plan-walk.ts';
 import type { ExpressionBinder } from './bind-expression.ts';
 import { type Block, type BoundQuery, newBlock } from './block.ts';
-import { compareItems, rowItems } from './compare-rows.ts';
+import { compareItems } from './compare-rows.ts';
 import { callsStoredFunction, mayFail, readsTable, usesAssignedVariable } from './subquery-effects.ts';
 
 interface Subquery extends BoundQuery {
@@ -49,10 +49,6 @@ function initial(
   return { kind: 'parameter', index: slot, type, mayFail: defersErrors };
 }
 
-function apply(binder: ExpressionBinder, mode: ApplyMode, query: Subquery, output: readonly PlanColumn[]): void {
-  binder.applies.push({ mode, plan: query.plan, output });
-}
-
 function nullable(column: PlanColumn, uid: number): PlanColumn {
   return { ...column, uid, type: { ...column.type, nullable: true } };
 }
@@ -76,11 +72,6 @@ function isAlwaysThere({ body, limit }: ast.QueryExpression): boolean {
   return from.length === 0 && [where, having, groupBy, qualify].every((clause) => clause === undefined);
 }
 
-/** Binds a subquery that is a row operand of a comparison. */
-function bindRowSubquery(binder: ExpressionBinder, node: ast.QueryExpression): Expression[] {
-  return scalarColumns(binder, bindBelow(binder, node));
-}
-
 function scalarColumns(binder: ExpressionBinder, query: Subquery): Expression[] {
   const { context } = binder;
   const only = query.output[0]?.column;
@@ -90,7 +81,7 @@ function scalarColumns(binder: ExpressionBinder, query: Subquery): Expression[] 
   }
   const output = query.output.map(({ column }) => nullable(column, context.nextUid()));
   if (output.length === 1) {
-    apply(binder, { kind: 'scalar' }, query, output);
+    binder.applies.push({ mode: { kind: 'scalar' }, plan: query.plan, output });
     return output.map(valueColumn);
   }
   const row = project(
@@ -113,7 +104,7 @@ export function bindExists(binder: ExpressionBinder, node: ast.QueryExpression):
   const type = booleanType();
   if (!query.isCorrelated) return { ...initial(binder, 'exists', query.plan, type), isPredicate: true };
   const output: PlanColumn = { uid: context.nextUid(), type, name: 'exists' };
-  apply(binder, { kind: 'exists' }, query, [output]);
+  binder.applies.push({ mode: { kind: 'exists' }, plan: query.plan, output: [output] });
   return predicateOf(output);
 }
 
@@ -141,25 +132,7 @@ function withoutBareStar(node: ast.QueryExpression): ast.QueryExpression {
   return { ...node, body: { ...body, items } };
 }
 
-export function bindInSubquery(binder: ExpressionBinder, node: ast.InSubquery): Expression {
-  return quantified(binder, node.operand, node.query, '=', 'any');
-}
-
-export function bindQuantified(binder: ExpressionBinder, node: ast.QuantifiedComparison): Expression {
-  return quantified(binder, node.left, node.query, node.operator, node.quantifier);
-}
-
-const opposite: Readonly<Record<ast.ComparisonOperator, ast.ComparisonOperator>> = {
-  '=': '<>',
-  '<>': '=',
-  '<=>': '<>',
-  '<': '>=',
-  '<=': '>',
-  '>': '<=',
-  '>=': '<',
-};
-
-function quantified(
+export function bindQuantified(
   binder: ExpressionBinder,
   operand: ast.Expression,
   queryNode: ast.QueryExpression,
@@ -174,22 +147,21 @@ function quantified(
   const right = query.output.map(({ column }) => valueColumn(column));
   // x < ALL (q) is NOT (x >= ANY (q)).
   const isAll = quantifier === 'all';
-  const comparison = compareItems(binder, isAll ? opposite[operator] : operator, left, right);
+  const comparison = compareItems(binder, isAll ? (NEGATED[operator] ?? '<>') : operator, left, right);
   const output: PlanColumn = {
     uid: binder.context.nextUid(),
     type: { ...booleanType(), nullable: true },
     name: quantifier,
   };
-  apply(binder, { kind: 'quantified', comparison }, query, [output]);
+  binder.applies.push({ mode: { kind: 'quantified', comparison }, plan: query.plan, output: [output] });
   return isAll ? binder.call('not', [columnOf(output)]) : predicateOf(output);
 }
 
 /** Binds an operand to a list of items. It may be a (nested) row constructor, a row subquery or a single value. */
 export function bindOperand(binder: ExpressionBinder, node: ast.Expression): Expression[] {
-  const items = rowItems(node);
-  if (items !== undefined) {
-    return items.flatMap((item) => (item.kind === 'row' ? bindOperand(binder, item) : [binder.bind(item)]));
+  if (node.kind === 'row') {
+    return node.items.flatMap((item) => (item.kind === 'row' ? bindOperand(binder, item) : [binder.bind(item)]));
   }
-  if (node.kind === 'subquery') return bindRowSubquery(binder, node.query);
+  if (node.kind === 'subquery') return scalarColumns(binder, bindBelow(binder, node.query));
   return [binder.bind(node)];
 }

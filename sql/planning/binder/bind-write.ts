@@ -12,7 +12,7 @@ import { needColumn } from '../../statement/required-privileges.ts';
 import { Resolver } from '../optimizer/resolve.ts';
 import { isExecutionConstant, touches, uidsOf } from '../plan/expressions.ts';
 import type { DataSource, LogicalPlan, PlanColumn, RowLock, SortItem } from '../plan/logical-plan.ts';
-import { applyPending, keep, limit, type PendingApply, select, sort } from '../plan/plan-builders.ts';
+import { applyPending, fixedSelect, keep, type PendingApply, select, sort } from '../plan/plan-builders.ts';
 import { mapChildren } from '../plan/plan-walk.ts';
 import { bindSortItem } from './bind-aggregate.ts';
 import type { BindContext, PlanEnvironment } from './bind-context.ts';
@@ -86,12 +86,7 @@ interface Source {
   readonly applies: PendingApply[];
 }
 
-interface WriteNode {
-  readonly hints: readonly ast.Hint[];
-  readonly with: ast.WithClause | undefined;
-  readonly where: ast.Expression | undefined;
-  readonly orderBy: readonly ast.OrderItem[];
-  readonly limit: ast.Limit | undefined;
+interface WriteNode extends Pick<ast.Update, 'hints' | 'with' | 'where' | 'orderBy' | 'limit'> {
   /** The targets of a multi-table DELETE. */
   readonly targets?: readonly ast.TableName[] | undefined;
 }
@@ -143,9 +138,7 @@ function filter(plan: LogicalPlan, conditions: readonly Expression[], tables: re
     tables.length > 1 && readsTextAsNumber(condition) && uids.filter((own) => touches(condition, own)).length === 1;
   const early = conditions.filter((condition) => !isLate(condition));
   const filtered = select(plan, [...early.filter(isKeyComparison), ...early.filter((item) => !isKeyComparison(item))]);
-  const late = conditions.filter(isLate);
-  if (late.length === 0) return filtered;
-  return { kind: 'selection', child: filtered, columns: filtered.columns, conditions: late, isFixed: true };
+  return fixedSelect(filtered, conditions.filter(isLate));
 }
 
 function isKeyComparison(condition: Expression): boolean {
@@ -167,12 +160,7 @@ function withOrder(source: Source, node: WriteNode, plan: LogicalPlan): LogicalP
   const applies: PendingApply[] = [];
   const binder = source.binder.with({ clause: 'order clause', applies });
   const items: SortItem[] = node.orderBy.map((item) => bindSortItem(binder, item));
-  let ordered = sort(applyPending(plan, applies), items);
-  if (node.limit !== undefined) {
-    const { count, offset } = bindLimit(source.context, node.limit);
-    ordered = limit(ordered, count, offset);
-  }
-  return ordered;
+  return bindLimit(source.context, sort(applyPending(plan, applies), items), node.limit);
 }
 
 const DELETE_LOCK: RowLock = { kind: 'update', wait: 'wait' };

@@ -4,10 +4,6 @@ import { type Expression, sqlErrors } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import type { ExpressionBinder } from './bind-expression.ts';
 
-export function rowItems(node: ast.Expression): readonly ast.Expression[] | undefined {
-  return node.kind === 'row' ? node.items : undefined;
-}
-
 /** Compares two rows item by item under MySQL's rules for rows. */
 export function compareItems(
   binder: ExpressionBinder,
@@ -18,13 +14,8 @@ export function compareItems(
   if (left.length !== right.length) throw sqlErrors.operandColumns(left.length);
   const pair = (i: number, op: string): Expression => binder.call(op, [left[i] as Expression, right[i] as Expression]);
   if (left.length === 1) return pair(0, operator);
-  const fold = (name: string, parts: readonly Expression[]): Expression =>
-    parts.reduce((all, part) => binder.call(name, [all, part]));
   const every = (op: string): Expression =>
-    fold(
-      'and',
-      left.map((_, i) => pair(i, op)),
-    );
+    left.map((_, i) => pair(i, op)).reduce((all, part) => binder.call('and', [all, part]));
   switch (operator) {
     case '=':
     case '<=>':

@@ -12,10 +12,18 @@
  *     IF(c, r, 0)
  */
 
-import { type CallExpression, coercibilityOf, type Expression, fieldTypes } from '../../../engine/index.ts';
-import { columnOf, isVolatile, rewrite, substituteColumns, touches, uidsOf } from '../plan/expressions.ts';
+import { type CallExpression, coercibilityOf, type Expression } from '../../../engine/index.ts';
+import {
+  columnOf,
+  integerConstant,
+  isVolatile,
+  rewrite,
+  substituteColumns,
+  touches,
+  uidsOf,
+} from '../plan/expressions.ts';
 import type { LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
-import { apply, type PendingApply, valueStep } from '../plan/plan-builders.ts';
+import { apply, type PendingApply, project, valueStep } from '../plan/plan-builders.ts';
 import { expressionsOf, freeUids, mapExpressions, mapMode } from '../plan/plan-walk.ts';
 import type { BindContext } from './bind-context.ts';
 import { type Effects, isQuiet, isSequential } from './subquery-effects.ts';
@@ -123,7 +131,7 @@ export class EvaluationSteps {
       let own = undecided;
       if (i > 0 && i <= last && previous !== undefined) {
         if (name === 'elt') {
-          own = this.#within(guard, test('=', rest[0] as Expression, integer(i)));
+          own = this.#within(guard, test('=', rest[0] as Expression, integerConstant(i)));
         } else if (name === 'if' || name === 'case') {
           if (i % 2 === 1) own = this.#within(undecided, test('is true', previous));
           else own = undecided = this.#within(undecided, test('is not true', rest[i - 2] as Expression));
@@ -175,8 +183,7 @@ export class EvaluationSteps {
     if (this.#added.has(pending)) {
       // An alias is used in two unrelated branches, so its subquery runs in both.
       output = output.map((column) => ({ ...column, uid: this.#context.nextUid() }));
-      if (mode.kind === 'join')
-        plan = { kind: 'projection', child: plan, columns: output, expressions: plan.columns.map(columnOf) };
+      if (mode.kind === 'join') plan = project(plan, output, plan.columns.map(columnOf));
     }
     // A predicate that is always needed may still become a semi join, as it does in MySQL.
     const isPredicate = mode.kind === 'exists' || mode.kind === 'quantified';
@@ -224,8 +231,4 @@ export class EvaluationSteps {
 function implies(guard: Guard | undefined, other: Guard | undefined): boolean {
   for (let one = guard; one !== undefined; one = one.parent) if (one === other) return true;
   return other === undefined;
-}
-
-function integer(value: number): Expression {
-  return { kind: 'constant', value, type: fieldTypes.bigint() };
 }

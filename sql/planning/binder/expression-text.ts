@@ -5,16 +5,20 @@
  */
 
 import { findCharset } from '../../../engine/index.ts';
-import type {
-  BinaryExpression,
-  ColumnReference,
-  Expression,
-  FrameBound,
-  QueryExpression,
-  Window,
-  WindowSpecification,
+import {
+  type BinaryExpression,
+  type ColumnReference,
+  type Expression,
+  type FrameBound,
+  printExpression,
+  type QueryExpression,
+  quoteIdentifier,
+  quoteQualified,
+  quoteString,
+  type Window,
+  type WindowSpecification,
 } from '../../../parser/index.ts';
-import { printExpression, quoteIdentifier, quoteString } from '../../../parser/index.ts';
+import { COMPARISON_OPERATORS, NEGATED } from '../plan/expressions.ts';
 import { isStoredCall } from './stored-calls.ts';
 
 export interface ExpressionContext {
@@ -67,16 +71,6 @@ const BOOLEAN_FUNCTIONS: ReadonlySet<string> = new Set([
   'json_valid',
 ]);
 
-const COMPARISONS: Readonly<Record<string, BinaryExpression['operator'] | undefined>> = {
-  '=': '<>',
-  '<>': '=',
-  '<': '>=',
-  '>=': '<',
-  '>': '<=',
-  '<=': '>',
-  '<=>': undefined,
-};
-
 /**
  * Returns whether MySQL treats the expression as a boolean. Any other expression is compared with 0 when used as a
  * condition.
@@ -99,7 +93,7 @@ export function isCondition(node: Expression): boolean {
     case 'unary':
       return node.operator === 'not';
     case 'binary':
-      return node.operator in COMPARISONS || node.operator === 'xor' || node.operator === 'sounds like';
+      return [...COMPARISON_OPERATORS, 'xor', 'sounds like'].includes(node.operator);
     case 'call':
       return node.schema === undefined && BOOLEAN_FUNCTIONS.has(node.name);
     default:
@@ -227,7 +221,7 @@ export class ExpressionText {
       default:
         break;
     }
-    if (!(operator in COMPARISONS)) return `(${this.#operand(left)} ${operator} ${this.#operand(right)})`;
+    if (!COMPARISON_OPERATORS.includes(operator)) return `(${this.#operand(left)} ${operator} ${this.#operand(right)})`;
     return `(${this.#row(left)} ${operator} ${this.#row(right)})`;
   }
 
@@ -272,18 +266,15 @@ export class ExpressionText {
         if (node.operator === 'not') return this.condition(node.operand);
         break;
       case 'binary': {
-        const operator = COMPARISONS[node.operator];
+        const operator = NEGATED[node.operator];
         if (operator !== undefined) return this.#binary({ ...node, operator });
         break;
       }
       case 'in-list':
-        return this.#inList(node, !node.negated);
       case 'between':
-        return this.print({ ...node, negated: !node.negated });
       case 'in-subquery':
-        return this.print({ ...node, negated: !node.negated });
       case 'is':
-        return this.#is(node, !node.negated);
+        return this.print({ ...node, negated: !node.negated });
       default:
         break;
     }
@@ -357,26 +348,20 @@ export class ExpressionText {
   }
 
   #storedFunction({ schema, name, args }: Extract<Expression, { kind: 'call' }>): string {
-    const database = schema?.name ?? this.#context.database;
-    const qualifier = database === undefined ? '' : `${quoteIdentifier(database)}.`;
-    return `${qualifier}${quoteIdentifier(name)}(${this.list(args)})`;
+    return `${quoteQualified(schema?.name ?? this.#context.database, name)}(${this.list(args)})`;
   }
 
   #function(name: string, args: readonly Expression[]): string {
     const [first, second] = args;
     switch (name) {
       case 'instr':
-        return `locate(${args
-          .toReversed()
-          .map((arg) => this.print(arg))
-          .join(',')})`;
+        return `locate(${this.list(args.toReversed())})`;
       case 'datediff':
         if (first === undefined || second === undefined) break;
         return `(to_days(${this.print(first)}) - to_days(${this.print(second)}))`;
       case 'date':
-        return `cast(${this.list(args)} as date)`;
       case 'time':
-        return `cast(${this.list(args)} as time)`;
+        return `cast(${this.list(args)} as ${name})`;
       case 'timestamp':
         if (args.length === 1) return `cast(${this.list(args)} as datetime)`;
         break;

@@ -7,7 +7,6 @@
 import {
   coercibilityOf,
   type Expression,
-  resolveAggregate,
   roundedToDeclaredScale,
   sqlErrors,
   withAllDigits,
@@ -15,7 +14,7 @@ import {
 import type * as ast from '../../../parser/index.ts';
 import { columnOf, columnUids, isVolatile, rewrite, sameExpression, uidsOf } from '../plan/expressions.ts';
 import type { AggregateCall, LogicalPlan, PlanColumn, SortItem } from '../plan/logical-plan.ts';
-import { applyPending, keep, limit, type PendingApply, project, sort } from '../plan/plan-builders.ts';
+import { applyPending, keep, type PendingApply, project, sort } from '../plan/plan-builders.ts';
 import type { BindContext } from './bind-context.ts';
 import { bindLimit } from './bind-limit.ts';
 import type { BoundQuery, OutputColumn } from './block.ts';
@@ -29,7 +28,7 @@ import {
 } from './block-expressions.ts';
 import { needingPlace } from './evaluation-order.ts';
 import { outputUids, readsInBranch, withOperands } from './evaluation-steps.ts';
-import { qualifiedName } from './grouping.ts';
+import { anyValueCalls, qualifiedName } from './grouping.ts';
 import type { FromScope } from './scope.ts';
 import { isSequential } from './subquery-effects.ts';
 
@@ -72,14 +71,11 @@ function outputColumn(
   expression: Expression,
   name: string,
 ): PlanColumn {
+  const { type } = expression;
+  const coercibility = coercibilityOf(expression);
   if (expression.kind === 'column' && own.has(expression.index))
-    return {
-      uid: expression.index,
-      type: expression.type,
-      name: expression.name,
-      coercibility: coercibilityOf(expression),
-    };
-  return { uid: context.nextUid(), type: expression.type, name, coercibility: coercibilityOf(expression) };
+    return { uid: expression.index, type, name: expression.name, coercibility };
+  return { uid: context.nextUid(), type, name, coercibility };
 }
 
 /** DISTINCT and window functions make MySQL store the select list in a temporary table, which rounds quotients. */
@@ -94,9 +90,7 @@ function valuesOf(end: SelectEnd, stage: BlockExpressions): Expression[] {
 }
 
 function limited(end: SelectEnd, plan: LogicalPlan): LogicalPlan {
-  if (end.limit === undefined) return plan;
-  const { count, offset } = bindLimit(end.context, end.limit);
-  return limit(plan, count, offset);
+  return bindLimit(end.context, plan, end.limit);
 }
 
 /** Evaluates the select list after ORDER BY and LIMIT. Returns undefined if that is impossible or makes no difference. */
@@ -215,12 +209,7 @@ function firstOfEach(
   visible: readonly PlanColumn[],
   hidden: readonly PlanColumn[],
 ): LogicalPlan {
-  const aggregates = hidden.map(
-    (column): AggregateCall => ({
-      uid: column.uid,
-      descriptor: resolveAggregate('any_value', [columnOf(column)], {}, context.resolveOptions),
-    }),
-  );
+  const aggregates = anyValueCalls(context, hidden);
   return { kind: 'aggregation', child, columns: [...visible, ...hidden], groupBy: visible.map(columnOf), aggregates };
 }
 

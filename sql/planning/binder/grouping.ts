@@ -16,11 +16,19 @@ import {
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { ExpressionIndex } from '../plan/expression-index.ts';
-import { columnOf, forEachColumn, rewrite, sameExpression, uidsOf } from '../plan/expressions.ts';
+import {
+  columnOf,
+  type ExpressionMap,
+  forEachColumn,
+  integerConstant,
+  rewrite,
+  sameExpression,
+  uidsOf,
+} from '../plan/expressions.ts';
 import { determinedColumns } from '../plan/functional-dependency.ts';
 import type { AggregateCall, Aggregation, Expand, LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
 import { join, type PendingApply, project, sort } from '../plan/plan-builders.ts';
-import { mapExpressions, mapMode } from '../plan/plan-walk.ts';
+import { mapExpressions, mapMode, windowExpressions } from '../plan/plan-walk.ts';
 import type { BindContext } from './bind-context.ts';
 import { type BlockExpressions, columnsOfApply } from './block-expressions.ts';
 import { roundGroupedArguments } from './materialized-digits.ts';
@@ -29,7 +37,7 @@ import type { FromScope } from './scope.ts';
 export interface Grouping {
   readonly plan: LogicalPlan;
   /** Rewrites an expression to use the aggregation's output. */
-  readonly rewrite: (expression: Expression) => Expression;
+  readonly rewrite: ExpressionMap;
   /** The block's subqueries, rewritten in the same way. */
   readonly applies: readonly PendingApply[];
 }
@@ -76,7 +84,7 @@ function groupPlainly(request: GroupRequest): Grouping {
   checkFullGroupBy(request, loose, applies, rewriteOver);
   const aggregates = [
     ...roundGroupedArguments(child, request.groupBy, request.aggregates),
-    ...anyValues(request, loose),
+    ...anyValueCalls(context, loose),
   ];
   const plan: LogicalPlan = {
     kind: 'aggregation',
@@ -100,11 +108,7 @@ function outputOf(call: AggregateCall): PlanColumn {
   return { uid: call.uid, type: call.descriptor.type, name: call.descriptor.name };
 }
 
-function rewriter(
-  context: BindContext,
-  groups: readonly Group[],
-  rolledUp: RolledUp | undefined,
-): (expression: Expression) => Expression {
+function rewriter(context: BindContext, groups: readonly Group[], rolledUp: RolledUp | undefined): ExpressionMap {
   const index = ExpressionIndex.of(groups, (group) => group.expression);
   const replace = (node: Expression): Expression | undefined => {
     if (node.kind === 'call' && node.name === 'any_value') return node.args[0] && rewrite(node.args[0], replace);
@@ -146,10 +150,6 @@ function appliesOver(applies: readonly PendingApply[], groups: readonly Group[])
   }));
 }
 
-function int(value: number): Expression {
-  return { kind: 'constant', value, type: fieldTypes.bigint() };
-}
-
 /** Builds GROUPING(a, b): one bit per argument, set if the row is a super-aggregate over that argument. */
 function groupingCall(
   context: BindContext,
@@ -157,14 +157,14 @@ function groupingCall(
   rolledUp: RolledUp | undefined,
   args: readonly Expression[],
 ): Expression {
-  let bits: Expression = int(0);
+  let bits: Expression = integerConstant(0);
   args.forEach((arg, i) => {
     const index = groups.findIndex((group) => sameExpression(group.expression, arg));
     if (arg.kind === 'constant' && arg.type.class === 'int') throw sqlErrors.wrongArguments('GROUPING function');
     if (index < 0) throw sqlErrors.fieldInGroupingNotGroupBy(i + 1);
     if (rolledUp === undefined) return;
     const bit = rolledUp(index);
-    bits = i === 0 ? bit : context.call('+', [context.call('*', [bits, int(2)]), bit]);
+    bits = i === 0 ? bit : context.call('+', [context.call('*', [bits, integerConstant(2)]), bit]);
   });
   return bits;
 }
@@ -174,7 +174,7 @@ function looseColumns(
   request: GroupRequest,
   groups: readonly Group[],
   applies: readonly PendingApply[],
-  rewriteOver: (expression: Expression) => Expression,
+  rewriteOver: ExpressionMap,
 ): PlanColumn[] {
   const known = new Set<number>([
     ...groups.map((group) => group.output.uid),
@@ -202,18 +202,14 @@ function stageExpressions(stage: BlockExpressions): readonly Expression[] {
     ...stage.having,
     ...stage.qualify,
     ...stage.sorts.map(({ item }) => item.expression),
-    ...stage.windows.windows.flatMap((window) => [
-      ...window.partitionBy,
-      ...window.orderBy.map((item) => item.expression),
-      ...window.calls.flatMap((call) => call.descriptor.args),
-    ]),
+    ...stage.windows.windows.flatMap(windowExpressions),
   ];
 }
 
-function anyValues(request: GroupRequest, loose: readonly PlanColumn[]): AggregateCall[] {
-  return loose.map((column) => {
+export function anyValueCalls(context: BindContext, columns: readonly PlanColumn[]): AggregateCall[] {
+  return columns.map((column) => {
     const args = [columnOf(column)];
-    return { uid: column.uid, descriptor: resolveAggregate('any_value', args, {}, request.context.resolveOptions) };
+    return { uid: column.uid, descriptor: resolveAggregate('any_value', args, {}, context.resolveOptions) };
   });
 }
 
@@ -223,7 +219,7 @@ function checkFullGroupBy(
   request: GroupRequest,
   loose: readonly PlanColumn[],
   applies: readonly PendingApply[],
-  rewriteOver: (expression: Expression) => Expression,
+  rewriteOver: ExpressionMap,
 ): void {
   if (loose.length === 0 || !request.context.environment.sqlMode.onlyFullGroupBy) return;
   const determined = determinedColumns(request.child, request.groupBy);
@@ -242,30 +238,20 @@ function checkFullGroupBy(
   const check = (expression: Expression, position: number, where: string): void => {
     forEachColumn(rewriteOutsideAnyValue(expression, rewriteOver), ({ index }) => checkColumn(index, position, where));
   };
-  request.stage.items.forEach((item, i) => {
-    check(item.expression, i + 1, 'SELECT list');
-  });
-  request.stage.having.forEach((expression, i) => {
-    check(expression, i + 1, 'HAVING clause');
-  });
-  request.stage.qualify.forEach((expression, i) => {
-    check(expression, i + 1, 'QUALIFY clause');
-  });
-  request.stage.sorts.forEach(({ item }, i) => {
-    check(item.expression, i + 1, 'ORDER BY clause');
-  });
-  for (const { name, partitionBy, orderBy } of request.stage.windows.windows) {
-    const place = `PARTITION BY or ORDER BY clause of window '${name}'`;
-    [...partitionBy, ...orderBy.map(({ expression }) => expression)].forEach((expression, i) => {
-      check(expression, i + 1, place);
-    });
-  }
+  const checkClause = (where: string, expressions: readonly Expression[]): void => {
+    for (const [i, expression] of expressions.entries()) check(expression, i + 1, where);
+  };
+  const { items, having, qualify, sorts, windows } = request.stage;
+  const expressionOf = (item: { readonly expression: Expression }): Expression => item.expression;
+  checkClause('SELECT list', items.map(expressionOf));
+  checkClause('HAVING clause', having);
+  checkClause('QUALIFY clause', qualify);
+  checkClause('ORDER BY clause', sorts.map(({ item }) => item).map(expressionOf));
+  for (const { name, partitionBy, orderBy } of windows.windows)
+    checkClause(`PARTITION BY or ORDER BY clause of window '${name}'`, [...partitionBy, ...orderBy.map(expressionOf)]);
 }
 
-function rewriteOutsideAnyValue(
-  expression: Expression,
-  rewriteOver: (expression: Expression) => Expression,
-): Expression {
+function rewriteOutsideAnyValue(expression: Expression, rewriteOver: ExpressionMap): Expression {
   const nothing: Expression = { kind: 'constant', value: null, type: fieldTypes.null() };
   const stripped = rewrite(expression, (node) =>
     node.kind === 'call' && node.name === 'any_value' ? nothing : undefined,
@@ -316,7 +302,7 @@ function expandAndGroup(
   const applies = appliesOver(request.stage.applies, groups);
   const loose = looseColumns(request, groups, applies, rewriteOver);
   checkFullGroupBy(request, loose, applies, rewriteOver);
-  const aggregates = [...request.aggregates, ...anyValues(request, loose)];
+  const aggregates = [...request.aggregates, ...anyValueCalls(context, loose)];
   const plan: Aggregation = {
     kind: 'aggregation',
     child: expand,
@@ -334,7 +320,7 @@ function groupWithRollup(request: GroupRequest): Grouping {
     [...groupBy.keys()].slice(0, groupBy.length - level),
   );
   const rolledUp = (level: Expression, group: number): Expression =>
-    context.call('>', [level, int(groupBy.length - 1 - group)]);
+    context.call('>', [level, integerConstant(groupBy.length - 1 - group)]);
   const { plan, groups, level, ...rest } = expandAndGroup(request, groupBy, sets, rolledUp);
   const items = groups.flatMap(({ output }, i) => [
     { expression: rolledUp(columnOf(level), i), descending: false },
@@ -366,7 +352,7 @@ function groupBySets(request: GroupRequest, written: readonly ast.GroupingSet[])
 }
 
 function isAmong(context: BindContext, level: Expression, levels: readonly number[]): Expression {
-  return levels.length === 0 ? int(0) : context.call('in', [level, ...levels.map(int)]);
+  return levels.length === 0 ? integerConstant(0) : context.call('in', [level, ...levels.map(integerConstant)]);
 }
 
 /**
@@ -382,11 +368,11 @@ function withGrandTotals(
   const [first] = emptySets;
   if (first === undefined) return plan;
   const own: PlanColumn = { ...level, uid: context.nextUid() };
-  const totals: LogicalPlan = { kind: 'values', columns: [own], rows: emptySets.map((at) => [int(at)]) };
+  const totals: LogicalPlan = { kind: 'values', columns: [own], rows: emptySets.map((at) => [integerConstant(at)]) };
   const copies = plan.columns.map((column) => ({ ...column, uid: context.nextUid() }));
   const groups = project(plan, copies, plan.columns.map(columnOf));
   const copyLevel = columnOf(copies[plan.columns.indexOf(level)] as PlanColumn);
-  const partner = context.call('if', [isAmong(context, copyLevel, emptySets), copyLevel, int(first)]);
+  const partner = context.call('if', [isAmong(context, copyLevel, emptySets), copyLevel, integerConstant(first)]);
   const joined = join('left', totals, groups, [context.call('=', [columnOf(own), partner])]);
   const values = plan.columns.map((column, i): Expression => {
     const { uid, type } = column;

@@ -6,7 +6,15 @@
  */
 
 import { type Expression, fieldTypes } from '../../../engine/index.ts';
-import { columnOf, columnUids, isVolatile, substituteColumns, touches, uidsOf } from '../plan/expressions.ts';
+import {
+  columnOf,
+  columnUids,
+  hasSameUids,
+  isVolatile,
+  substituteColumns,
+  touches,
+  uidsOf,
+} from '../plan/expressions.ts';
 import type { Join, LogicalPlan, PlanColumn, Projection } from '../plan/logical-plan.ts';
 import { applyPending, join, keep, type PendingApply, project } from '../plan/plan-builders.ts';
 import { expressionsOf, mapChildren, mapExpressions, mapOwnExpressions } from '../plan/plan-walk.ts';
@@ -28,9 +36,7 @@ const NO_VALUES: ReadonlyMap<number, Expression> = new Map();
 
 export function delayViewCalls(plan: LogicalPlan, context: BindContext): LogicalPlan {
   const { rows, calls, values } = defer(context, plan, undefined);
-  const isSame =
-    rows.columns.length === plan.columns.length && rows.columns.every(({ uid }, i) => uid === plan.columns[i]?.uid);
-  if (isSame && values.size === 0) return rows;
+  if (hasSameUids(rows.columns, plan.columns) && values.size === 0) return rows;
   const expressions = plan.columns.map((column) => values.get(column.uid) ?? columnOf(column));
   return project(applyPending(rows, calls), plan.columns, expressions);
 }

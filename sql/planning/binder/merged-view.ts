@@ -6,7 +6,7 @@ import type { Expression, TableInfo } from '../../../engine/index.ts';
 import type { Need } from '../../statement/required-privileges.ts';
 import { rewrite, touches, uidsOf } from '../plan/expressions.ts';
 import { childrenOf, type DataSource, type LogicalPlan } from '../plan/logical-plan.ts';
-import { expressionsOf, freeUids } from '../plan/plan-walk.ts';
+import { expressionsOf, refersTo } from '../plan/plan-walk.ts';
 import type { FromScope, Relation } from './scope.ts';
 
 export interface MergedView {
@@ -70,8 +70,7 @@ export function changingWith(plan: LogicalPlan, changed: Set<number>): Set<numbe
       if (touches(plan.expressions[i] as Expression, changed)) changed.add(uid);
     }
   } else if (plan.kind === 'apply') {
-    const isCorrelated = [...freeUids(plan.right)].some((uid) => changed.has(uid));
-    if (isCorrelated || expressionsOf(plan).some((expression) => touches(expression, changed))) {
+    if (refersTo(plan.right, changed) || expressionsOf(plan).some((expression) => touches(expression, changed))) {
       const passed = uidsOf(plan.left.columns);
       for (const { uid } of plan.columns) if (!passed.has(uid)) changed.add(uid);
     }

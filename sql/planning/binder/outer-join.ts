@@ -7,10 +7,10 @@ import { coercibilityOf, type Expression, fieldTypes, resolveWindowFunction } fr
 import { columnOf, isVolatile, rewrite, touches, uidsOf } from '../plan/expressions.ts';
 import type { CteDefinition, LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
 import {
-  apply,
   applyPending,
   join,
   keep,
+  lateralJoin,
   nullableColumns,
   type PendingApply,
   project,
@@ -42,7 +42,7 @@ export function outerJoin(
     const early = ofOuter.filter((one) => !placed.has(one));
     const late = applies.filter((one) => !early.includes(one));
     const matches = keep(select(applyPending(inner, late), conditions), inner.columns);
-    return apply(applyPending(outer, early), matches, { kind: 'join', outer: true, conditions: [] }, matches.columns);
+    return lateralJoin(applyPending(outer, early), matches, true);
   }
   const left = computeOperands(context, applyPending(outer, ofOuter), conditions, results, innerUids);
   const right = computeOperands(

@@ -42,7 +42,7 @@ function widest(type: FieldType): FieldType | undefined {
   }
 }
 
-function isNumber({ class: kind }: FieldType): boolean {
+export function isNumber({ class: kind }: FieldType): boolean {
   return kind === 'int' || kind === 'decimal' || kind === 'real';
 }
 

@@ -100,13 +100,7 @@ const keepPlan = (plan: PhysicalPlan): PhysicalPlan => plan;
 export function* planLogical(logical: LogicalPlan, context: BindContext): Steps<PreparedPlan> {
   const ctes = new Map<CteDefinition, PhysicalPlan>();
   const locksRows = context.isWrite || context.lockingReads.size > 0;
-  const build = {
-    optimizer: context,
-    nextSlot: () => context.nextSlot(),
-    ctes,
-    outer: new Map<number, number>(),
-    locksRows,
-  };
+  const build = { optimizer: context, ctes, outer: new Map<number, number>(), locksRows };
   // The stores have only English month and day names, so other locales disable pushdown.
   const { environment } = context;
   const stores = environment.pushDown;

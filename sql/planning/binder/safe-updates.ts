@@ -5,24 +5,12 @@
  */
 
 import { type Expression, type IndexInfo, sqlErrors } from '../../../engine/index.ts';
-import { touches, uidsOf } from '../plan/expressions.ts';
+import { COMPARISON_OPERATORS, touches, uidsOf } from '../plan/expressions.ts';
 import { childrenOf, type DataSource, type LogicalPlan } from '../plan/logical-plan.ts';
 import type { BindContext } from './bind-context.ts';
 
 /** The comparisons that can become an index range, including negated ones. */
-const RANGES: ReadonlySet<string> = new Set([
-  '=',
-  '<=>',
-  '<>',
-  '<',
-  '<=',
-  '>',
-  '>=',
-  'in',
-  'between',
-  'is null',
-  'is not null',
-]);
+const RANGES: ReadonlySet<string> = new Set([...COMPARISON_OPERATORS, 'in', 'between', 'is null', 'is not null']);
 
 type Keys = ReadonlySet<IndexInfo>;
 const NONE: Keys = new Set();
@@ -37,8 +25,8 @@ export function checkSafeUpdate(
   if (hasLimit || context.environment.variable('session', 'sql_safe_updates').value !== 1) return;
   const { conditions, quantified } = conditionsOf(plan);
   for (const target of targets) {
-    const finder = new KeyFinder(target, quantified);
-    if (!conditions.some((condition) => finder.keys(condition).size > 0)) throw sqlErrors.updateWithoutKeyInSafeMode();
+    const keys = keyFinder(target, quantified);
+    if (!conditions.some((condition) => keys(condition).size > 0)) throw sqlErrors.updateWithoutKeyInSafeMode();
   }
 }
 
@@ -64,43 +52,36 @@ function conditionsOf(plan: LogicalPlan): Conditions {
 }
 
 /** Finds the indexes of one table on which a condition gives a range. */
-class KeyFinder {
-  readonly #target: DataSource;
-  readonly #own: ReadonlySet<number>;
-  readonly #quantified: ReadonlyMap<number, Expression>;
+function keyFinder(target: DataSource, quantified: Conditions['quantified']): (condition: Expression) => Keys {
+  const own = uidsOf(target.columns);
+  return keys;
 
-  constructor(target: DataSource, quantified: ReadonlyMap<number, Expression>) {
-    this.#target = target;
-    this.#own = uidsOf(target.columns);
-    this.#quantified = quantified;
-  }
-
-  keys(condition: Expression): Keys {
+  function keys(condition: Expression): Keys {
     if (condition.kind === 'column') {
-      const comparison = this.#quantified.get(condition.index);
-      return comparison === undefined ? NONE : this.keys(comparison);
+      const comparison = quantified.get(condition.index);
+      return comparison === undefined ? NONE : keys(comparison);
     }
     if (condition.kind !== 'call') return NONE;
     const { name, args } = condition;
-    if (name === 'not') return args[0] === undefined ? NONE : this.keys(args[0]);
-    if (name === 'and') return new Set(args.flatMap((arg) => [...this.keys(arg)]));
-    if (name === 'or') return args.map((arg) => this.keys(arg)).reduce(intersection);
-    if (name === 'like') return this.#ledBy(args[0]);
-    return RANGES.has(name) ? this.#compared(args) : NONE;
+    if (name === 'not') return args[0] === undefined ? NONE : keys(args[0]);
+    if (name === 'and') return new Set(args.flatMap((arg) => [...keys(arg)]));
+    if (name === 'or') return args.map((arg) => keys(arg)).reduce(intersection);
+    if (name === 'like') return ledBy(args[0]);
+    return RANGES.has(name) ? compared(args) : NONE;
   }
 
   /** Handles a comparison between a column and operands that do not depend on the row. */
-  #compared(args: readonly Expression[]): Keys {
+  function compared(args: readonly Expression[]): Keys {
     const [first, ...others] = args;
-    if (!others.some((other) => touches(other, this.#own))) return this.#ledBy(first);
-    return others.length === 1 && first !== undefined && !touches(first, this.#own) ? this.#ledBy(others[0]) : NONE;
+    if (!others.some((other) => touches(other, own))) return ledBy(first);
+    return others.length === 1 && first !== undefined && !touches(first, own) ? ledBy(others[0]) : NONE;
   }
 
-  #ledBy(column: Expression | undefined): Keys {
+  function ledBy(column: Expression | undefined): Keys {
     if (column?.kind !== 'column') return NONE;
-    const at = this.#target.columns.findIndex(({ uid }) => uid === column.index);
-    const offset = this.#target.offsets[at];
-    const { indexes } = this.#target.table;
+    const at = target.columns.findIndex(({ uid }) => uid === column.index);
+    const offset = target.offsets[at];
+    const { indexes } = target.table;
     return new Set(indexes.filter(({ state, columns }) => state === 'public' && columns[0]?.columnOffset === offset));
   }
 }

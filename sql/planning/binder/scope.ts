@@ -3,10 +3,11 @@
  * case-insensitive. Table aliases and database names are case-sensitive, except for information_schema.
  */
 
-import type { Coercibility, FieldType } from '../../../engine/index.ts';
+import type { Coercibility } from '../../../engine/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { ColumnReference } from '../../../parser/index.ts';
 import type { GuardedTable } from '../../statement/required-privileges.ts';
+import type { PlanColumn } from '../plan/logical-plan.ts';
 
 /** Where a result column comes from, for the protocol's metadata. */
 export interface ColumnOrigin {
@@ -24,10 +25,7 @@ export interface ColumnOrigin {
   readonly width: number | undefined;
 }
 
-export interface ScopeColumn {
-  readonly uid: number;
-  readonly type: FieldType;
-  readonly name: string;
+export interface ScopeColumn extends PlanColumn {
   readonly relation: Relation;
   readonly origin: ColumnOrigin | undefined;
   /** The coercibility of the expression that a view or derived table computes for the column. */
@@ -104,6 +102,13 @@ export class FromScope {
     return new FromScope(columns, columns, [relation], indexed);
   }
 
+  /** Returns the scope of one relation whose columns have no origin in a stored table. */
+  static ofComputed(columns: readonly PlanColumn[], alias = ''): FromScope {
+    const relation = { alias, database: '' };
+    const computed = columns.map((column) => computedColumn(column, relation));
+    return FromScope.of(computed, relation);
+  }
+
   join(other: FromScope): FromScope {
     return new FromScope(
       [...this.columns, ...other.columns],
@@ -147,6 +152,10 @@ export class FromScope {
     if (!this.relations.some((relation) => matchesTable(relation, schema, table))) return undefined;
     return this.columns.filter((column) => !column.hidden && matchesTable(column.relation, schema, table));
   }
+}
+
+export function computedColumn(column: PlanColumn, relation: Relation): ScopeColumn {
+  return { ...column, relation, origin: undefined, hidden: false };
 }
 
 function matchesTable(relation: Relation, schema: string | undefined, table: string): boolean {

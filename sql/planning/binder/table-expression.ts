@@ -18,28 +18,11 @@ export function bindRowExpression(
   environment: PlanEnvironment,
   clause: ClauseName = 'field list',
 ): Expression {
-  const relation = { alias: tableName, database: '' };
-  const scope = FromScope.of(
-    columns.map((column) => ({
-      uid: column.offset,
-      type: column.type,
-      name: column.name,
-      relation,
-      origin: undefined,
-      hidden: false,
-    })),
-    relation,
-  );
+  const byOffset = columns.map(({ offset, type, name }) => ({ uid: offset, type, name }));
+  const block = newBlock(undefined, undefined, FromScope.ofComputed(byOffset, tableName));
   const context = newBindContext({ ...environment, parameterTypes: [], isForAllSessions: true });
   context.isOfTable = true;
-  const binder = new ExpressionBinder({
-    context,
-    block: newBlock(undefined, undefined, scope),
-    clause,
-    applies: [],
-    fixLiterals: true,
-  });
-  return binder.bind(node);
+  return new ExpressionBinder({ context, block, clause, applies: [], fixLiterals: true }).bind(node);
 }
 
 /** Like `bindRowExpression`, but from the SQL text stored in the schema. */

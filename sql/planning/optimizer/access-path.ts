@@ -29,7 +29,7 @@ import {
 } from '../plan/physical-plan.ts';
 import { nodesOf } from '../plan/plan-walk.ts';
 import type { KeyFact } from './column-conditions.ts';
-import { COLUMNAR_ROW, SEEK_COST, scannedRowCost } from './cost-units.ts';
+import { SEEK_COST, scannedRowCost } from './cost-units.ts';
 import { MAX_RANGES, rangeCount, rangesAfterPoints } from './index-conditions.ts';
 import { rowsInRanges } from './key-cardinality.ts';
 
@@ -220,16 +220,10 @@ export function readsOnlyColumns(plan: LogicalPlan): boolean {
   return readsAny;
 }
 
-export function columnarPath({ conditions, estimatedRows }: DataSource): AccessPath {
-  return {
-    index: undefined,
-    ranges: { points: [], low: undefined, high: undefined },
-    isPoint: false,
-    covering: false,
-    residual: conditions,
-    estimatedRows,
-    cost: estimatedRows * COLUMNAR_ROW,
-  };
+/** Returns a path without key ranges, which leaves every condition to be tested on the rows. */
+export function unrangedPath({ conditions }: DataSource, estimatedRows: number, cost: number): AccessPath {
+  const ranges = { points: [], low: undefined, high: undefined };
+  return { index: undefined, ranges, isPoint: false, covering: false, residual: conditions, estimatedRows, cost };
 }
 
 export function usableIndexes(source: DataSource): readonly IndexInfo[] {
@@ -372,8 +366,7 @@ export function heldColumns(table: TableInfo, index: IndexInfo): ReadonlySet<num
     if (part.prefixLength < 0 && type !== undefined) held.add(part.columnOffset);
   }
   if (!hasOwnHandle(table)) held.add(-1);
-  const primary = hasOwnHandle(table) ? table.indexes.find((candidate) => candidate.primary) : undefined;
-  for (const part of primary?.columns ?? []) {
+  for (const part of clusteredKey(table)?.columns ?? []) {
     const type = table.columns[part.columnOffset]?.type;
     if (part.prefixLength < 0 && type !== undefined && !needsRestoredData(type)) held.add(part.columnOffset);
   }

@@ -4,7 +4,7 @@
 
 import type { Expression } from '../../../engine/index.ts';
 import { type ColumnOrigin, type ColumnOrigins, columnOrigins } from '../plan/column-origins.ts';
-import { columnUids, coveredBy, uidsOf } from '../plan/expressions.ts';
+import { columnOf, columnUids, coveredBy, uidsOf } from '../plan/expressions.ts';
 import { uniqueKeys } from '../plan/functional-dependency.ts';
 import {
   type CteDefinition,
@@ -58,10 +58,7 @@ function estimate(plan: LogicalPlan): number {
     case 'aggregation':
       return plan.groupBy.length === 0 ? 1 : groups(plan.child, plan.groupBy);
     case 'distinct':
-      return groups(
-        plan.child,
-        plan.columns.map(({ uid, type, name }) => ({ kind: 'column', index: uid, type, name })),
-      );
+      return groups(plan.child, plan.columns.map(columnOf));
     case 'expand':
       return estimateRows(plan.child) * plan.sets.length;
     case 'limit': {

@@ -14,7 +14,7 @@ import {
   operandsOf,
   timestampBound,
 } from '../../../engine/index.ts';
-import { columnUids, isVolatile, touches, uidsOf } from '../plan/expressions.ts';
+import { columnUids, isVolatile, NEGATED, touches, uidsOf } from '../plan/expressions.ts';
 import type { DataSource } from '../plan/logical-plan.ts';
 import type { KeyCondition, KeyPartCondition } from '../plan/physical-plan.ts';
 
@@ -36,14 +36,6 @@ export function keyFacts(source: DataSource): readonly KeyFact[] {
 
 type Fact = Omit<KeyFact, 'source'>;
 
-const NEGATED: Readonly<Record<string, string>> = {
-  '=': '<>',
-  '<>': '=',
-  '<': '>=',
-  '<=': '>',
-  '>': '<=',
-  '>=': '<',
-};
 const SWAPPED: Readonly<Record<string, string>> = {
   '=': '=',
   '<=>': '<=>',

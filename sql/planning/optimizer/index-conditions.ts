@@ -89,13 +89,8 @@ function place(condition: KeyCondition, positions: ReadonlyMap<number, number>):
       return known.length === 0 ? undefined : allOf(known);
     }
     case 'or': {
-      const conditions: KeyCondition[] = [];
-      for (const part of condition.conditions) {
-        const placed = place(part, positions);
-        if (placed === undefined) return undefined;
-        conditions.push(placed);
-      }
-      return { kind: 'or', conditions };
+      const conditions = condition.conditions.map((part) => place(part, positions));
+      return conditions.every((part) => part !== undefined) ? { kind: 'or', conditions } : undefined;
     }
     default: {
       const part = positions.get(condition.part);

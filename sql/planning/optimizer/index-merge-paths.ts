@@ -13,7 +13,15 @@ import { columnUids, conjuncts as conjunctsIn, isVolatile } from '../plan/expres
 import { isRestricted } from '../plan/key-ranges.ts';
 import type { DataSource } from '../plan/logical-plan.ts';
 import { findsRecords } from '../plan/physical-plan.ts';
-import { type AccessPath, type Conjunct, conjunctsOf, offsetOf, pathOver, usableIndexes } from './access-path.ts';
+import {
+  type AccessPath,
+  type Conjunct,
+  conjunctsOf,
+  offsetOf,
+  pathOver,
+  unrangedPath,
+  usableIndexes,
+} from './access-path.ts';
 import { keyFacts } from './column-conditions.ts';
 import { LOOKUP_COST, SEEK_COST } from './cost-units.ts';
 import { SPATIAL_SHARE, spatialRelation } from './spatial-conditions.ts';
@@ -47,16 +55,8 @@ export function mergedPaths(source: DataSource): readonly AccessPath[] {
     }
     if (merged.every((path) => !findsRecords(path) && path.index === merged[0]?.index)) return [];
     const estimatedRows = merged.reduce((rows, path) => rows + path.estimatedRows, 0);
-    return {
-      index: undefined,
-      ranges: { points: [], low: undefined, high: undefined },
-      merged,
-      isPoint: false,
-      covering: false,
-      residual: source.conditions,
-      estimatedRows,
-      cost: SEEK_COST * (1 + merged.length) + estimatedRows * (2 + LOOKUP_COST),
-    };
+    const cost = SEEK_COST * (1 + merged.length) + estimatedRows * (2 + LOOKUP_COST);
+    return { ...unrangedPath(source, estimatedRows, cost), merged };
   });
 }
 
@@ -81,16 +81,8 @@ function spatialPaths(source: DataSource, index: IndexInfo): readonly AccessPath
     const { geometries = [], holdsApart: readsAllIf } = spatialRelation(condition) ?? {};
     const geometry = geometries.some(isIndexed) ? geometries.find((side) => isFixed(source, side)) : undefined;
     if (geometry === undefined || (readsAllIf !== undefined && !source.figures.isFalse(readsAllIf))) return [];
-    return {
-      index,
-      ranges: { points: [], low: undefined, high: undefined },
-      window: { geometry, readsAllIf },
-      isPoint: false,
-      covering: false,
-      residual: source.conditions,
-      estimatedRows,
-      cost: SEEK_COST * SPATIAL_SEEKS + estimatedRows * (1 + LOOKUP_COST),
-    };
+    const cost = SEEK_COST * SPATIAL_SEEKS + estimatedRows * (1 + LOOKUP_COST);
+    return { ...unrangedPath(source, estimatedRows, cost), index, window: { geometry, readsAllIf } };
   });
 }
 
@@ -121,14 +113,10 @@ function arrayPaths(source: DataSource, index: IndexInfo, conjuncts: readonly Co
     const isAsBound = [...columnUids(array)].join() === uids.join() && uids.every(isOwn);
     if (!isAsBound || !isFixed(source, wanted)) return [];
     return {
+      ...unrangedPath(source, estimatedRows, SEEK_COST + estimatedRows * (1 + LOOKUP_COST)),
       index,
       ranges: { points, low: undefined, high: undefined },
       array: { wanted: asDocument(condition.name, wanted), needsAll: condition.name !== 'json_overlaps' },
-      isPoint: false,
-      covering: false,
-      residual: source.conditions,
-      estimatedRows,
-      cost: SEEK_COST + estimatedRows * (1 + LOOKUP_COST),
     };
   });
 }

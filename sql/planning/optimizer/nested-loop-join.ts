@@ -4,6 +4,7 @@
  */
 
 import { type Expression, fieldTypes } from '../../../engine/index.ts';
+import { columnAt } from '../plan/expressions.ts';
 import type { Join } from '../plan/logical-plan.ts';
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
 import { firstRow, select } from '../plan/plan-builders.ts';
@@ -49,6 +50,6 @@ export function buildNestedLoopJoin(
   const mark: Expression = { kind: 'column', index: columns.length, type, name: '' };
   const conditions: Expression[] = [plan.type === 'semi' ? mark : { kind: 'call', name: 'not', args: [mark], type }];
   const child: PhysicalPlan = { kind: 'filter', columns: marked.columns, estimatedRows, child: marked, conditions };
-  const expressions = columns.map(({ type, name }, index): Expression => ({ kind: 'column', index, type, name }));
+  const expressions = columns.map(columnAt);
   return { kind: 'project', columns, estimatedRows, child, expressions };
 }

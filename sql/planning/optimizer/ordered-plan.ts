@@ -182,7 +182,7 @@ function cheaperLoosePath(
 }
 
 /** Returns the order in terms of the projection's input, or undefined if it has a computed column. */
-function orderBelow(
+export function orderBelow(
   { columns, expressions }: Pick<Projection, 'columns' | 'expressions'>,
   order: readonly SortItem[],
 ): SortItem[] | undefined {

@@ -10,6 +10,7 @@ import {
   type ResolveOptions,
   splitAggregate,
 } from '../../../engine/index.ts';
+import { columnAt } from '../plan/expressions.ts';
 import type { PlanColumn } from '../plan/logical-plan.ts';
 import type { PhysicalAggregate, PhysicalPlan } from '../plan/physical-plan.ts';
 
@@ -33,22 +34,25 @@ export interface PartialAggregationTarget {
 }
 
 /** Returns undefined if an aggregate cannot be split. */
-export function splitAggregation(plan: PhysicalAggregate, far: PartialAggregationTarget): SplitAggregation | undefined {
-  const groupBy = far.all(plan.groupBy);
+export function splitAggregation(
+  plan: PhysicalAggregate,
+  target: PartialAggregationTarget,
+): SplitAggregation | undefined {
+  const groupBy = target.all(plan.groupBy);
   if (groupBy === undefined) return undefined;
   const hasDistinct = plan.aggregates.some(({ descriptor }) => descriptor.distinct);
-  if (hasDistinct && far.hasOwnValues !== true) return distinctValues(plan, groupBy, far);
+  if (hasDistinct && target.hasOwnValues !== true) return distinctValues(plan, groupBy, target);
   const partials: AggregateDescriptor[] = [];
   const finals: ((columns: readonly Expression[]) => AggregateDescriptor)[] = [];
   const starts: number[] = [];
   for (const { descriptor } of plan.aggregates) {
-    const split = splitAggregate({ ...descriptor, distinct: false }, far.resolve);
+    const split = splitAggregate({ ...descriptor, distinct: false }, target.resolve);
     if (split === undefined) return undefined;
     starts.push(groupBy.length + partials.length);
     finals.push(split.final);
     for (const partial of split.partial) {
-      const args = far.all(partial.args);
-      if (args === undefined || !far.computes({ ...partial, args })) return undefined;
+      const args = target.all(partial.args);
+      if (args === undefined || !target.computes({ ...partial, args })) return undefined;
       partials.push({ ...partial, args, distinct: descriptor.distinct });
     }
   }
@@ -66,7 +70,7 @@ export function splitAggregation(plan: PhysicalAggregate, far: PartialAggregatio
         const end = starts[i + 1] ?? columns.length;
         const inputs = columns
           .slice(start, end)
-          .map(({ type }, k) => columnAt(start + k, type, `partial ${descriptor.name}`));
+          .map(({ type }, k) => columnAt({ type, name: `partial ${descriptor.name}` }, start + k));
         return { uid, descriptor: (finals[i] as (typeof finals)[number])(inputs) };
       }),
     }),
@@ -84,16 +88,16 @@ const IDEMPOTENT: ReadonlySet<string> = new Set(['min', 'max', 'any_value', 'bit
 function distinctValues(
   plan: PhysicalAggregate,
   groupBy: readonly Expression[],
-  far: PartialAggregationTarget,
+  target: PartialAggregationTarget,
 ): SplitAggregation | undefined {
   const keys = [...groupBy];
   const calls: PhysicalAggregate['aggregates'][number][] = [];
   for (const call of plan.aggregates) {
     const { name, distinct: isDistinct, orderBy } = call.descriptor;
     if ((!isDistinct && !IDEMPOTENT.has(name)) || orderBy.length > 0) return undefined;
-    const args = far.all(call.descriptor.args);
+    const args = target.all(call.descriptor.args);
     if (args === undefined || args.some(({ type }) => type.class === 'json')) return undefined;
-    const inputs = args.map(({ type }, i) => columnAt(keys.length + i, type, `argument of ${name}`));
+    const inputs = args.map(({ type }, i) => columnAt({ type, name: `argument of ${name}` }, keys.length + i));
     keys.push(...args);
     calls.push({ ...call, descriptor: { ...call.descriptor, args: inputs } });
   }
@@ -106,11 +110,7 @@ function distinctValues(
 }
 
 function groupColumns(plan: PhysicalAggregate, groupBy: readonly Expression[]): ColumnExpression[] {
-  return groupBy.map(({ type }, index) => columnAt(index, type, plan.columns[index]?.name ?? ''));
-}
-
-function columnAt(index: number, type: Expression['type'], name: string): ColumnExpression {
-  return { kind: 'column', index, type, name };
+  return groupBy.map(({ type }, index) => columnAt({ type, name: plan.columns[index]?.name ?? '' }, index));
 }
 
 function columnsOf(parts: readonly Pick<Expression, 'type'>[]): readonly PlanColumn[] {

@@ -1,8 +1,9 @@
 /** Plan-time partition selection, from a PARTITION clause and from the conditions on the partition columns. */
 
-import { type Expression, partitionLeaves, sqlErrors, type TableInfo } from '../../../engine/index.ts';
+import { partitionLeaves, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type { Identifier } from '../../../parser/index.ts';
 import { type Chooser, partitionFunction } from '../../schema/partition/partition-function.ts';
+import type { ExpressionMap } from '../plan/expressions.ts';
 import { mapCondition } from '../plan/key-ranges.ts';
 import type { DataSource, SortItem } from '../plan/logical-plan.ts';
 import type { KeyCondition, PartitionAccess } from '../plan/physical-plan.ts';
@@ -26,23 +27,19 @@ export function namedPartitions(
   for (const { name } of names) {
     const isNamed = (part: { readonly name: string } | undefined): boolean =>
       part?.name.toLowerCase() === name.toLowerCase();
-    const before = found.size;
     let isKnown = false;
     leaves.forEach(({ partition, subpartition }, at) => {
       if (!isNamed(partitions[partition]) && !isNamed(partitions[partition]?.subpartitions[subpartition])) return;
       found.add(at);
       isKnown = true;
     });
-    if (!isKnown && found.size === before) throw sqlErrors.unknownPartition(name, table);
+    if (!isKnown) throw sqlErrors.unknownPartition(name, table);
   }
   return [...found].sort((left, right) => left - right);
 }
 
 /** `map` converts the expressions in the conditions to those of the physical plan. */
-export function partitionAccess(
-  source: DataSource,
-  map: (expression: Expression) => Expression,
-): PartitionAccess | undefined {
+export function partitionAccess(source: DataSource, map: ExpressionMap): PartitionAccess | undefined {
   if (source.table.partitioning === undefined) return undefined;
   const { partitions, subpartitions } = partitionFunction(source.table);
   const conditions = keyFacts(source).map(({ condition }) => condition);

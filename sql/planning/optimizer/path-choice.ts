@@ -8,10 +8,10 @@ import type { Expression } from '../../../engine/index.ts';
 import { isOrderedIndex } from '../../../engine/index.ts';
 import { isRestricted } from '../plan/key-ranges.ts';
 import type { DataSource, SortItem } from '../plan/logical-plan.ts';
+import { memoized } from '../plan/memoize.ts';
 import { findsRecords } from '../plan/physical-plan.ts';
 import {
   type AccessPath,
-  columnarPath,
   conjunctsOf,
   keyParts,
   offsetOf,
@@ -19,11 +19,12 @@ import {
   pathOver,
   providesOrder,
   readsColumns,
+  unrangedPath,
   usableIndexes,
 } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
 import { keyFacts } from './column-conditions.ts';
-import { HASHED_ROW } from './cost-units.ts';
+import { COLUMNAR_ROW, HASHED_ROW } from './cost-units.ts';
 import { mergedPaths, searchPaths } from './index-merge-paths.ts';
 import { partitionOrder } from './partition-access.ts';
 import { skippingPaths } from './skipping-paths.ts';
@@ -41,16 +42,11 @@ const knownPaths = new WeakMap<DataSource, readonly AccessPath[]>();
 
 /** Returns every way to read the table. Plans are immutable, so the result is cached. */
 export function accessPaths(source: DataSource): readonly AccessPath[] {
-  let paths = knownPaths.get(source);
-  if (paths === undefined) {
-    paths = findPaths(source);
-    knownPaths.set(source, paths);
-  }
-  return paths;
+  return memoized(knownPaths, source, findPaths);
 }
 
 function findPaths(source: DataSource): readonly AccessPath[] {
-  if (readsColumns(source)) return [columnarPath(source)];
+  if (readsColumns(source)) return [unrangedPath(source, source.estimatedRows, source.estimatedRows * COLUMNAR_ROW)];
   const facts = conjunctsOf(keyFacts(source));
   const withSkipping = (path: AccessPath): readonly AccessPath[] => [path, ...skippingPaths(source, path, facts)];
   const records = withSkipping(pathOver(source, undefined, facts));
@@ -143,10 +139,7 @@ function preferring(paths: readonly AccessPath[], test: (path: AccessPath) => bo
 
 /** Returns a path that delivers rows group by group, if that is cheaper than hash aggregation. */
 export function groupedPath(source: DataSource, groupBy: readonly Expression[]): AccessPath | undefined {
-  const offsets = groupBy.map((expression) => {
-    const at = expression.kind === 'column' ? source.columns.findIndex(({ uid }) => uid === expression.index) : -1;
-    return source.offsets[at];
-  });
+  const offsets = groupBy.map((key) => (key.kind === 'column' ? offsetOf(source, key.index) : undefined));
   if (groupBy.length === 0 || offsets.includes(undefined)) return undefined;
   const paths = preferredPaths(source).filter((path) => comesInGroups(source, path, new Set(offsets as number[])));
   const best = cheapest(paths);

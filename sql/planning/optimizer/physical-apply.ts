@@ -3,13 +3,12 @@
  * that were not converted to joins.
  */
 
-import { assert } from '../../../base/index.ts';
 import type { Expression } from '../../../engine/index.ts';
 import { conjuncts, uidsOf } from '../plan/expressions.ts';
 import type { Apply, ApplyMode, LogicalPlan } from '../plan/logical-plan.ts';
 import type { PhysicalApply, PhysicalApplyMode, PhysicalPlan } from '../plan/physical-plan.ts';
 import { firstRow, join } from '../plan/plan-builders.ts';
-import { freeUids, hasSideEffects } from '../plan/plan-walk.ts';
+import { hasSideEffects, mapMode, refersTo } from '../plan/plan-walk.ts';
 import { estimateRows } from './cardinality.ts';
 import { readCost } from './cost.ts';
 import { equiKeys } from './equi-keys.ts';
@@ -27,40 +26,27 @@ export function buildApply(
   asking = estimateRows(plan.left),
 ): PhysicalApply {
   const { mode } = plan;
-  if (mode.kind === 'in-place') return buildInPlace(plan, left, context, build);
   const inner = buildInner(narrowed(plan, asking), left, context, build);
+  const built: PhysicalApply = {
+    kind: 'apply',
+    columns: [...left.columns, ...plan.columns.slice(plan.left.columns.length)],
+    estimatedRows: Math.round(estimateRows(plan)),
+    mode: applyMode(mode, new Resolver([...left.columns, ...inner.right.columns], context.outer)),
+    left,
+    ...inner,
+  };
+  if (mode.kind === 'in-place') {
+    const { isSequential, isRepeated } = mode;
+    const guard = mode.guard && new Resolver(left.columns, context.outer).expression(mode.guard);
+    const placement = { guard, isSequential, isRepeated };
+    return { ...built, ...(isRepeated ? { isRepeated, isSteady: false } : {}), placement };
+  }
   const keys = mode.kind === 'quantified' && !inner.isRepeated ? keysOf(plan, mode.comparison) : undefined;
-  return {
-    kind: 'apply',
-    columns: [...left.columns, ...plan.columns.slice(plan.left.columns.length)],
-    estimatedRows: Math.round(estimateRows(plan)),
-    mode: applyMode(mode, new Resolver([...left.columns, ...inner.right.columns], context.outer)),
-    left,
-    ...inner,
-    keys: keys && {
-      left: new Resolver(left.columns, context.outer).all(keys.left),
-      right: new Resolver(inner.right.columns, context.outer).all(keys.right),
-    },
+  const resolved = keys && {
+    left: new Resolver(left.columns, context.outer).all(keys.left),
+    right: new Resolver(inner.right.columns, context.outer).all(keys.right),
   };
-}
-
-/** Builds an Apply of the mode 'in-place' over its input `left`. It preserves the order of that input. */
-function buildInPlace(plan: Apply, left: PhysicalPlan, context: BuildContext, build: BuildStep): PhysicalApply {
-  const { mode } = plan;
-  assert(mode.kind === 'in-place', 'the subquery is evaluated in place');
-  const { isSequential, isRepeated } = mode;
-  const inner = buildInner(plan.right, left, context, build);
-  const guard = mode.guard && new Resolver(left.columns, context.outer).expression(mode.guard);
-  return {
-    kind: 'apply',
-    columns: [...left.columns, ...plan.columns.slice(plan.left.columns.length)],
-    estimatedRows: Math.round(estimateRows(plan)),
-    mode: applyMode(mode, new Resolver([...left.columns, ...inner.right.columns], context.outer)),
-    left,
-    ...inner,
-    ...(isRepeated ? { isRepeated, isSteady: false } : {}),
-    placement: { guard, isSequential, isRepeated },
-  };
+  return { ...built, keys: resolved };
 }
 
 /**
@@ -72,10 +58,9 @@ export function orderedApplyCost(plan: Apply, asking: number): number | undefine
   const asUnordered = readCost(plan) - readCost(left);
   if (mode.kind !== 'quantified') return asUnordered;
   const outer = uidsOf(left.columns);
-  const isCorrelated = (inner: LogicalPlan): boolean => [...freeUids(inner)].some((uid) => outer.has(uid));
-  if (isCorrelated(right)) return asUnordered;
+  if (refersTo(right, outer)) return asUnordered;
   const deciding = decidingRow(left, right, mode.comparison, asking);
-  return deciding && isCorrelated(deciding.plan) ? estimateRows(left) * deciding.cost : undefined;
+  return deciding && refersTo(deciding.plan, outer) ? estimateRows(left) * deciding.cost : undefined;
 }
 
 /** Returns the rows of the subquery that can decide the result. */
@@ -93,14 +78,6 @@ function keysOf({ left, right }: Apply, comparison: Expression): PhysicalApply['
 }
 
 function applyMode(mode: ApplyMode, pairs: Resolver): PhysicalApplyMode {
-  switch (mode.kind) {
-    case 'in-place':
-      return applyMode(mode.result, pairs);
-    case 'quantified':
-      return { ...mode, comparison: pairs.expression(mode.comparison) };
-    case 'join':
-      return { ...mode, conditions: pairs.all(mode.conditions) };
-    default:
-      return mode;
-  }
+  if (mode.kind === 'in-place') return applyMode(mode.result, pairs);
+  return mapMode(mode, pairs.expression) as PhysicalApplyMode;
 }

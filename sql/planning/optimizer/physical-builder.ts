@@ -7,6 +7,7 @@ import type {
   LogicalPlan,
   PlanColumn,
   Sort,
+  SortItem,
   WindowPlan,
 } from '../plan/logical-plan.ts';
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
@@ -104,13 +105,10 @@ export function buildPhysical(plan: LogicalPlan, context: BuildContext): Physica
       return buildSort(plan, context);
     case 'limit':
       return buildLimit(plan, context);
-    case 'distinct': {
-      const child = buildPhysical(plan.child, context);
-      return { kind: 'distinct', columns: child.columns, estimatedRows, child };
-    }
+    case 'distinct':
     case 'max-one-row': {
       const child = buildPhysical(plan.child, context);
-      return { kind: 'max-one-row', columns: child.columns, estimatedRows, child };
+      return { kind: plan.kind, columns: child.columns, estimatedRows, child };
     }
     case 'set-operation': {
       const { operator, all } = plan;
@@ -144,8 +142,11 @@ function appended(plan: LogicalPlan, input: LogicalPlan, built: PhysicalPlan): r
 function buildWindowInput(plan: WindowPlan, context: BuildContext): PhysicalPlan {
   const child = buildPhysical(plan.child, context);
   const wanted = [...plan.partitionBy.map((expression) => ({ expression, descending: false })), ...plan.orderBy];
-  if (wanted.length === 0) return child;
-  const items = new Resolver(child.columns, context.outer).order(wanted);
+  return wanted.length === 0 ? child : sorted(child, wanted, context);
+}
+
+function sorted(child: PhysicalPlan, order: readonly SortItem[], context: BuildContext): PhysicalPlan {
+  const items = new Resolver(child.columns, context.outer).order(order);
   return { kind: 'sort', columns: child.columns, estimatedRows: child.estimatedRows, child, items };
 }
 
@@ -163,10 +164,7 @@ function ctePlan(definition: CteDefinition, context: BuildContext): PhysicalPlan
 
 function buildSort(plan: Sort, context: BuildContext): PhysicalPlan {
   const ordered = chooseOrdered(plan.child, plan.items, undefined);
-  if (ordered !== undefined) return ordered.build(context, buildPhysical);
-  const child = buildPhysical(plan.child, context);
-  const items = new Resolver(child.columns, context.outer).order(plan.items);
-  return { kind: 'sort', columns: child.columns, estimatedRows: child.estimatedRows, child, items };
+  return ordered?.build(context, buildPhysical) ?? sorted(buildPhysical(plan.child, context), plan.items, context);
 }
 
 /** The assumed number of rows that a LIMIT consumes if its values are not known. */

@@ -3,8 +3,7 @@
  * left row were constant, and the indexable ones become ranges with parameters for the left columns.
  */
 
-import type { Expression } from '../../../engine/index.ts';
-import { touches, uidsOf } from '../plan/expressions.ts';
+import { columnUids, touches, uidsOf } from '../plan/expressions.ts';
 import { rangeExpressions } from '../plan/key-ranges.ts';
 import type { Aggregation, DataSource, Join, LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
 import type { PhysicalIndexJoin, PhysicalPlan } from '../plan/physical-plan.ts';
@@ -15,8 +14,8 @@ import { estimateRows } from './cardinality.ts';
 import { DISK_SEEK, PROBING_ROW } from './cost-units.ts';
 import { equiKeys } from './equi-keys.ts';
 import { accessPaths } from './path-choice.ts';
-import { type BuildContext, buildInner } from './physical-inner.ts';
-import { positionsOf, Resolver } from './resolve.ts';
+import { type BuildContext, bindOuterColumns, buildInner } from './physical-inner.ts';
+import { Resolver } from './resolve.ts';
 import { pushDownPredicates } from './rules/predicate-pushdown.ts';
 
 export type BuildStep = (plan: LogicalPlan, context: BuildContext) => PhysicalPlan;
@@ -95,19 +94,9 @@ export function buildIndexJoin(
   context: BuildContext,
   build: BuildStep,
 ): PhysicalIndexJoin {
-  const positions = positionsOf(left.columns);
-  const outer = new Map(context.outer);
-  const bindings: { column: number; slot: number }[] = [];
-  for (const value of rangeExpressions(path.ranges)) {
-    forEachFree(value, (uid) => {
-      const column = positions.get(uid);
-      if (column === undefined || bindings.some((known) => known.column === column)) return;
-      const slot = context.nextSlot();
-      outer.set(uid, slot);
-      bindings.push({ column, slot });
-    });
-  }
-  const number = context.nextSlot();
+  const uids = new Set(rangeExpressions(path.ranges).flatMap((value) => [...columnUids(value)]));
+  const { outer, bindings } = bindOuterColumns(uids, left, context);
+  const number = context.optimizer.nextSlot();
   const asking = uidsOf(plan.left.columns);
   const residual = path.residual.filter((condition) => !touches(condition, asking));
   const given = new Map(context.given).set(source, { number, path: { ...path, residual }, outer });
@@ -128,11 +117,6 @@ export function buildIndexJoin(
     nullSafe: keys.nullSafe,
     conditions: pairs.all(keys.others),
   };
-}
-
-function forEachFree(expression: Expression, visit: (uid: number) => void): void {
-  if (expression.kind === 'column') visit(expression.index);
-  else if (expression.kind === 'call') for (const arg of expression.args) forEachFree(arg, visit);
 }
 
 /** Builds a row-by-row lookup for a locking read, so that no row is locked that the join does not match. */

@@ -4,8 +4,8 @@
  */
 
 import type { CteDefinition, DataSource, LogicalPlan } from '../plan/logical-plan.ts';
-import type { PhysicalPlan } from '../plan/physical-plan.ts';
-import { ctesOf, freeUids, hasSideEffects, isSteady } from '../plan/plan-walk.ts';
+import type { PhysicalApply, PhysicalPlan } from '../plan/physical-plan.ts';
+import { ctesOf, freeUids, hasSideEffects, isSteady, refersTo } from '../plan/plan-walk.ts';
 import type { AccessPath } from './access-path.ts';
 import type { OptimizerContext } from './optimizer-context.ts';
 import { type OuterSlots, positionsOf } from './resolve.ts';
@@ -13,7 +13,6 @@ import { type OuterSlots, positionsOf } from './resolve.ts';
 /** State of building one statement's physical plan. */
 export interface BuildContext {
   readonly optimizer: OptimizerContext;
-  nextSlot(): number;
   /** Each common table expression is planned once. */
   readonly ctes: Map<CteDefinition, PhysicalPlan>;
   readonly outer: OuterSlots;
@@ -31,13 +30,7 @@ export interface GivenScan {
 }
 
 /** The inner part of a PhysicalApply. */
-export interface InnerPlan {
-  readonly right: PhysicalPlan;
-  readonly bindings: readonly { readonly column: number; readonly slot: number }[];
-  readonly correlatedCtes: readonly CteDefinition[];
-  readonly isRepeated: boolean;
-  readonly isSteady: boolean;
-}
+type InnerPlan = Pick<PhysicalApply, 'right' | 'bindings' | 'correlatedCtes' | 'isRepeated' | 'isSteady'>;
 
 /** Builds the inner side with a parameter for each left column that it refers to. */
 export function buildInner(
@@ -46,22 +39,29 @@ export function buildInner(
   context: BuildContext,
   build: (plan: LogicalPlan, context: BuildContext) => PhysicalPlan,
 ): InnerPlan {
-  const positions = positionsOf(left.columns);
-  const outer = new Map(context.outer);
-  const bindings: { column: number; slot: number }[] = [];
-  const bound = new Set<number>();
-  for (const uid of freeUids(inner)) {
-    const column = positions.get(uid);
-    if (column === undefined) continue;
-    const slot = context.nextSlot();
-    outer.set(uid, slot);
-    bindings.push({ column, slot });
-    bound.add(uid);
-  }
-  const correlatedCtes = [...ctesOf(inner)].filter(
-    ({ plan }) => plan !== undefined && [...freeUids(plan)].some((uid) => bound.has(uid)),
-  );
+  const { outer, bindings } = bindOuterColumns(freeUids(inner), left, context);
+  const bound = new Set(bindings.map(({ column }) => left.columns[column]!.uid));
+  const correlatedCtes = [...ctesOf(inner)].filter(({ plan }) => plan !== undefined && refersTo(plan, bound));
   const isRepeated = bindings.length > 0 || hasSideEffects(inner);
   const right = build(inner, { ...context, outer });
   return { right, bindings, correlatedCtes, isRepeated, isSteady: isSteady(inner) };
+}
+
+/** Gives a parameter slot to each of `uids` that is a column of `left`. */
+export function bindOuterColumns(
+  uids: ReadonlySet<number>,
+  left: PhysicalPlan,
+  context: BuildContext,
+): Pick<BuildContext, 'outer'> & Pick<PhysicalApply, 'bindings'> {
+  const positions = positionsOf(left.columns);
+  const outer = new Map(context.outer);
+  const bindings: { column: number; slot: number }[] = [];
+  for (const uid of uids) {
+    const column = positions.get(uid);
+    if (column === undefined) continue;
+    const slot = context.optimizer.nextSlot();
+    outer.set(uid, slot);
+    bindings.push({ column, slot });
+  }
+  return { outer, bindings };
 }

@@ -5,7 +5,7 @@
  */
 
 import type { Join } from '../plan/logical-plan.ts';
-import type { PhysicalHashJoin, PhysicalPlan } from '../plan/physical-plan.ts';
+import type { PhysicalPlan } from '../plan/physical-plan.ts';
 import { bothWays } from '../plan/plan-builders.ts';
 import { isPipeline } from '../plan/plan-walk.ts';
 import { estimateRows } from './cardinality.ts';
@@ -109,7 +109,7 @@ function buildPlainJoin(plan: Join, context: BuildContext, build: BuildStep): Ph
     right,
   };
   if (keys.left.length === 0) return { kind: 'loop-join', ...base, conditions: pairs.all(plan.conditions) };
-  const join: PhysicalHashJoin = {
+  return {
     kind: 'hash-join',
     ...base,
     leftKeys: new Resolver(left.columns, context.outer).all(keys.left),
@@ -117,5 +117,4 @@ function buildPlainJoin(plan: Join, context: BuildContext, build: BuildStep): Ph
     nullSafe: keys.nullSafe,
     conditions: pairs.all(keys.others),
   };
-  return join;
 }

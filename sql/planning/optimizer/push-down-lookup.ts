@@ -7,7 +7,7 @@
 
 import type { ColumnExpression, Expression, FieldType } from '../../../engine/index.ts';
 import type { DagExecutor, DagLimit, DagRequest } from '../../../tikv-lite/index.ts';
-import { forEachColumn, rewrite } from '../plan/expressions.ts';
+import { columnUids, rewrite } from '../plan/expressions.ts';
 import type { PhysicalLookup, PhysicalPlan, PhysicalReader, PhysicalScan } from '../plan/physical-plan.ts';
 import { heldColumns } from './access-path.ts';
 
@@ -42,18 +42,12 @@ function indexHalf(
   limit: DagLimit | undefined,
 ): PhysicalLookup {
   const { table, index, reverse } = scan;
-  const wanted = new Map<number, number>();
-  for (const condition of conditions) {
-    forEachColumn(condition, ({ index: at }) => {
-      if (!wanted.has(at)) wanted.set(at, wanted.size);
-    });
-  }
+  const positions = [...new Set(conditions.flatMap((condition) => [...columnUids(condition)]))];
   const moved = conditions.map((condition) =>
-    rewrite(condition, (node) => {
-      return node.kind === 'column' ? { ...node, index: wanted.get(node.index) ?? 0 } : undefined;
-    }),
+    rewrite(condition, (node) =>
+      node.kind === 'column' ? { ...node, index: positions.indexOf(node.index) } : undefined,
+    ),
   );
-  const positions = [...wanted.keys()];
   const offsets = [...positions.map((at) => scan.offsets[at] ?? -1), handleOffset(scan)];
   const types = [...positions.map((at) => scan.columns[at]?.type ?? handleType), handleType];
   const selection: DagExecutor[] = moved.length === 0 ? [] : [{ kind: 'selection', conditions: moved }];
@@ -75,11 +69,7 @@ export function isForIndex(reader: PhysicalReader, condition: Expression): boole
   if (scan.index === undefined || reader.lookup === undefined) return false;
   if (dag.executors.some(({ kind }) => kind === 'projection')) return false;
   const held = heldColumns(scan.table, scan.index);
-  let isHeld = true;
-  forEachColumn(condition, ({ index }) => {
-    if (!held.has(scan.offsets[index] ?? Number.NaN)) isHeld = false;
-  });
-  return isHeld;
+  return [...columnUids(condition)].every((at) => held.has(scan.offsets[at] ?? Number.NaN));
 }
 
 /** The reader with more conditions on the index half. */

@@ -8,15 +8,15 @@
  * a store cannot evaluate is computed on the gateway once per execution and sent as a parameter.
  */
 
-import type { ColumnExpression, Expression } from '../../../engine/index.ts';
+import type { Expression } from '../../../engine/index.ts';
 import {
   type CoprocessorAbilities,
   type DagExecutor,
   type DagRequest,
   isPushableAggregate,
 } from '../../../tikv-lite/index.ts';
-import { isExecutionConstant, isVolatile, readsFallibleParameter, rewrite } from '../plan/expressions.ts';
-import type { PlanColumn, SortItem } from '../plan/logical-plan.ts';
+import { columnAt, isExecutionConstant, isVolatile, readsFallibleParameter, rewrite } from '../plan/expressions.ts';
+import type { PlanColumn } from '../plan/logical-plan.ts';
 import {
   findsRecords,
   mapPhysicalChildren,
@@ -83,12 +83,8 @@ class PushDown {
       }
       case 'aggregate': {
         const child = this.place(plan.child);
-        return (
-          (isWhole(child) ? this.#aggregate({ ...plan, isOrdered: false }, child) : undefined) ?? {
-            ...plan,
-            child: settled(child),
-          }
-        );
+        const pushed = isWhole(child) ? this.#aggregate({ ...plan, isOrdered: false }, child) : undefined;
+        return pushed ?? { ...plan, child: settled(child) };
       }
       case 'distinct': {
         const child = this.place(plan.child);
@@ -157,11 +153,7 @@ class PushDown {
     return plan.conditions.length === 0 ? open : this.#filter(open, plan.conditions, plan);
   }
 
-  #filter(
-    reader: PhysicalReader,
-    conditions: readonly Expression[],
-    whole: { readonly columns: readonly PlanColumn[]; readonly estimatedRows: number },
-  ): PhysicalPlan {
+  #filter(reader: PhysicalReader, conditions: readonly Expression[], whole: PhysicalPlan): PhysicalPlan {
     const near: Expression[] = [];
     const far: Expression[] = [];
     const nearest: Expression[] = [];
@@ -211,12 +203,9 @@ class PushDown {
 
   #topN(plan: TopN, reader: PhysicalReader): PhysicalReader | undefined {
     const parts = new Parts(this.#context, this.#stores);
-    const items: SortItem[] = [];
-    for (const { expression, descending } of plan.items) {
-      const part = parts.part(expression);
-      if (part === undefined) return undefined;
-      items.push({ expression: part, descending });
-    }
+    const keys = parts.all(plan.items.map(({ expression }) => expression));
+    if (keys === undefined) return undefined;
+    const items = plan.items.map(({ descending }, i) => ({ expression: keys[i] as Expression, descending }));
     const { count, offset } = plan;
     const options = { rows: plan.estimatedRows, computed: parts.computed };
     return this.#ifRun(extend(reader, { kind: 'top-n', items, count, offset }, options));
@@ -321,8 +310,6 @@ function overInput(plan: TopN, { expressions }: PhysicalProject): TopN {
 
 /** Each store removes its own duplicates. The Distinct above removes those between stores. */
 function distinct(plan: PhysicalDistinct, reader: PhysicalReader): PhysicalReader {
-  const groupBy = reader.columns.map(
-    ({ type, name }, index): ColumnExpression => ({ kind: 'column', index, type, name }),
-  );
+  const groupBy = reader.columns.map(columnAt);
   return extend(reader, { kind: 'aggregation', groupBy, aggregates: [] }, { rows: plan.estimatedRows });
 }

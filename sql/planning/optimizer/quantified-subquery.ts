@@ -14,7 +14,7 @@ import {
 } from '../plan/expressions.ts';
 import type { Join, LogicalPlan } from '../plan/logical-plan.ts';
 import { firstRow, fixedSelect, join, select, sort, unionAll } from '../plan/plan-builders.ts';
-import { freeUids, hasSideEffects } from '../plan/plan-walk.ts';
+import { hasSideEffects, refersTo } from '../plan/plan-walk.ts';
 import { estimateRows } from './cardinality.ts';
 import { lookupCost, readCost } from './cost.ts';
 import { RUN_COST } from './cost-units.ts';
@@ -136,7 +136,7 @@ export function extremeRows(
   // These types sort in a different order than they compare.
   if (['enum', 'set', 'json'].includes(column.type.class) || column.type.class !== value.type.class) return undefined;
   if (estimateRows(left) * estimateRows(right) < MANY_PAIRS || hasSideEffects(right)) return undefined;
-  if ([...freeUids(right)].some((uid) => asking.has(uid))) return undefined;
+  if (refersTo(right, asking)) return undefined;
   const where = (condition: Expression): LogicalPlan => pushDownPredicates(select(right, [condition]));
   const known = where(isNotNull(column));
   const descending = wantsGreatest === (side === 1);

@@ -7,6 +7,7 @@ import { assert } from '../../../base/index.ts';
 import type { Expression, WindowDescriptor } from '../../../engine/index.ts';
 import { rewrite } from '../plan/expressions.ts';
 import type { FrameBound, PlanColumn, SortItem, WindowFrame } from '../plan/logical-plan.ts';
+import { mapWindowCall } from '../plan/plan-walk.ts';
 
 /** The parameter slots of the columns that enclosing Apply operators supply, by uid. */
 export type OuterSlots = ReadonlyMap<number, number>;
@@ -52,9 +53,5 @@ export class Resolver {
     return { unit: frame.unit, start: bound(frame.start), end: bound(frame.end) };
   };
 
-  windowCall = (descriptor: WindowDescriptor): WindowDescriptor => {
-    const args = this.all(descriptor.args);
-    const { aggregate } = descriptor;
-    return { ...descriptor, args, aggregate: aggregate === undefined ? undefined : { ...aggregate, args } };
-  };
+  windowCall = (descriptor: WindowDescriptor): WindowDescriptor => mapWindowCall(descriptor, this.expression);
 }

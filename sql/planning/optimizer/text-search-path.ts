@@ -3,7 +3,7 @@
 import { type Expression, MATCH } from '../../../engine/index.ts';
 import { isExecutionConstant, rewrite, sameExpression } from '../plan/expressions.ts';
 import type { DataSource } from '../plan/logical-plan.ts';
-import type { AccessPath, TextSearchAccess } from './access-path.ts';
+import { type AccessPath, type TextSearchAccess, unrangedPath } from './access-path.ts';
 import { LOOKUP_COST } from './cost-units.ts';
 
 const MATCHING_SHARE = 0.05;
@@ -15,16 +15,7 @@ export function searchPath(source: DataSource): AccessPath | undefined {
     if (search === undefined || (search.readsAllIf !== undefined && !source.figures.isFalse(search.readsAllIf)))
       continue;
     const estimatedRows = Math.max(1, source.estimatedRows * MATCHING_SHARE);
-    return {
-      index: undefined,
-      ranges: { points: [], low: undefined, high: undefined },
-      search,
-      isPoint: false,
-      covering: false,
-      residual: source.conditions,
-      estimatedRows,
-      cost: estimatedRows * (1 + LOOKUP_COST),
-    };
+    return { ...unrangedPath(source, estimatedRows, estimatedRows * (1 + LOOKUP_COST)), search };
   }
   return undefined;
 }

@@ -10,8 +10,11 @@ import {
   functionTraits,
   operandsOf,
 } from '../../../engine/index.ts';
+import type { ComparisonOperator } from '../../../parser/index.ts';
 import { isSameValue } from '../../schema/table/stored-row.ts';
 import type { PlanColumn } from './logical-plan.ts';
+
+export type ExpressionMap = (expression: Expression) => Expression;
 
 export function columnOf(column: PlanColumn): ColumnExpression {
   return { kind: 'column', index: column.uid, type: column.type, name: column.name };
@@ -155,4 +158,29 @@ export function isExecutionConstant(expression: Expression): boolean {
 export function readsFallibleParameter(expression: Expression): boolean {
   if (expression.kind === 'parameter') return expression.mayFail === true;
   return expression.kind === 'call' && expression.args.some(readsFallibleParameter);
+}
+
+/** Returns a reference to the column at a position of the input row, as physical plans address columns. */
+export function columnAt({ type, name }: Pick<PlanColumn, 'type' | 'name'>, index: number): ColumnExpression {
+  return { kind: 'column', index, type, name };
+}
+
+export function integerConstant(value: number): Expression {
+  return { kind: 'constant', value, type: fieldTypes.bigint() };
+}
+
+export const COMPARISON_OPERATORS = ['=', '<=>', '<>', '<', '<=', '>', '>='];
+
+/** Maps a comparison operator to its negation. `<=>` has none. */
+export const NEGATED: Readonly<Record<string, ComparisonOperator>> = {
+  '=': '<>',
+  '<>': '=',
+  '<': '>=',
+  '<=': '>',
+  '>': '<=',
+  '>=': '<',
+};
+
+export function hasSameUids(left: readonly PlanColumn[], right: readonly PlanColumn[]): boolean {
+  return left.length === right.length && left.every(({ uid }, i) => uid === right[i]?.uid);
 }

@@ -4,7 +4,7 @@
  */
 
 import type { Expression, TableInfo } from '../../../engine/index.ts';
-import { isExecutionConstant, substituteColumns, touches } from './expressions.ts';
+import { columnUids, isExecutionConstant, substituteColumns, touches } from './expressions.ts';
 import { type CteReference, childrenOf, type DataSource, type Join, type LogicalPlan } from './logical-plan.ts';
 import { rejectsNull } from './null-rejection.ts';
 
@@ -24,15 +24,14 @@ export function determinedColumns(plan: LogicalPlan, groupBy: readonly Expressio
 
 /** Returns the positions of the group expressions that are functionally dependent on the others. */
 export function determinedKeys(plan: LogicalPlan, groupBy: readonly Expression[]): readonly number[] {
-  const dependencies: Dependency[] = [];
-  collectKeys(plan, dependencies);
+  const determinedBy = dependentColumns(plan);
   const determined: number[] = [];
   // Strings cost more to compare than numbers, so they are eliminated first.
   const order = groupBy.map((_, i) => i).sort((a, b) => weightOf(groupBy[b]!) - weightOf(groupBy[a]!));
   for (const at of order) {
     const expression = groupBy[at]!;
     const others = groupBy.filter((_, i) => i !== at && !determined.includes(i));
-    if (expression.kind === 'column' && closure(dependencies, others).has(expression.index)) determined.push(at);
+    if (expression.kind === 'column' && determinedBy(others).has(expression.index)) determined.push(at);
   }
   return determined.sort((a, b) => a - b);
 }
@@ -78,8 +77,7 @@ function ofUniqueMatch({ right, conditions }: Join): readonly Dependency[] {
     condition.kind === 'call' && condition.name === '=' && condition.args.every(({ kind }) => kind === 'column');
   if (!conditions.every(isPlain) || !hasOneRowPerKey(right, conditions)) return [];
   const determined = right.columns.map(({ uid }) => uid);
-  const used: number[] = [];
-  for (const condition of conditions) collectUids(condition, used);
+  const used = conditions.flatMap((condition) => [...columnUids(condition)]);
   return [{ determinants: used.filter((uid) => !determined.includes(uid)), determined }];
 }
 
@@ -107,8 +105,6 @@ function collect(plan: LogicalPlan, into: Dependency[], filters: readonly Expres
       into.push(...keyDependencies(plan, filters));
       break;
     case 'selection':
-      for (const condition of plan.conditions) equality(condition, into);
-      break;
     case 'join':
       for (const condition of plan.conditions) equality(condition, into);
       break;
@@ -116,9 +112,7 @@ function collect(plan: LogicalPlan, into: Dependency[], filters: readonly Expres
       plan.expressions.forEach((expression, i) => {
         const output = plan.columns[i];
         if (output === undefined) return;
-        const determinants: number[] = [];
-        collectUids(expression, determinants);
-        into.push({ determinants, determined: [output.uid] });
+        into.push({ determinants: [...columnUids(expression)], determined: [output.uid] });
         if (expression.kind === 'column') into.push({ determinants: [output.uid], determined: [expression.index] });
       });
       break;
@@ -175,11 +169,6 @@ function dependenciesOf({ definition, columns }: CteReference): Dependency[] {
     determinants: determinants.map(own),
     determined: determined.map(own),
   }));
-}
-
-function collectUids(expression: Expression, into: number[]): void {
-  if (expression.kind === 'column') into.push(expression.index);
-  else if (expression.kind === 'call') for (const arg of expression.args) collectUids(arg, into);
 }
 
 function keyDependencies(source: DataSource, filters: readonly Expression[] = []): Dependency[] {

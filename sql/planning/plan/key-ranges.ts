@@ -1,6 +1,7 @@
 /** Helpers that inspect and rewrite the key ranges of a plan. */
 
 import type { Expression } from '../../../engine/index.ts';
+import type { ExpressionMap } from './expressions.ts';
 import type { KeyCondition, KeyRanges, RangeBound } from './physical-plan.ts';
 
 /** Returns whether the ranges exclude any keys. */
@@ -8,9 +9,7 @@ export function isRestricted({ points, low, high, condition }: KeyRanges): boole
   return points.length > 0 || low !== undefined || high !== undefined || condition !== undefined;
 }
 
-type Map = (expression: Expression) => Expression;
-
-export function mapRanges({ points, low, high, condition }: KeyRanges, map: Map): KeyRanges {
+export function mapRanges({ points, low, high, condition }: KeyRanges, map: ExpressionMap): KeyRanges {
   return {
     points: points.map((point) => ({ ...point, values: point.values.map(map) })),
     low: mapBound(low, map),
@@ -19,11 +18,11 @@ export function mapRanges({ points, low, high, condition }: KeyRanges, map: Map)
   };
 }
 
-function mapBound(bound: RangeBound | undefined, map: Map): RangeBound | undefined {
+function mapBound(bound: RangeBound | undefined, map: ExpressionMap): RangeBound | undefined {
   return bound && { ...bound, value: map(bound.value) };
 }
 
-export function mapCondition(condition: KeyCondition, map: Map): KeyCondition {
+export function mapCondition(condition: KeyCondition, map: ExpressionMap): KeyCondition {
   switch (condition.kind) {
     case 'and':
     case 'or':

@@ -5,21 +5,24 @@
  */
 
 import type { TableId } from '../../../base/index.ts';
-import type { Expression, IndexInfo, JsonTablePart, TableInfo } from '../../../engine/index.ts';
+import type { Expression, IndexInfo, TableInfo } from '../../../engine/index.ts';
 import type { DagLimit, DagRequest } from '../../../tikv-lite/index.ts';
 import type { VirtualTable } from '../../schema/catalog/virtual-schema.ts';
 import type {
   AggregateCall,
+  ApplyMode,
   CteDefinition,
+  Expand,
   FoundRowsOf,
+  JsonTablePlan,
   Placement,
   PlanColumn,
   RowLock,
   SortItem,
+  StoredCall,
   TextSearch,
-  WaitingFunction,
-  WindowCall,
-  WindowFrame,
+  ValuesPlan,
+  WindowPlan,
 } from './logical-plan.ts';
 
 export type PhysicalPlan =
@@ -53,6 +56,10 @@ export type PhysicalPlan =
 interface PhysicalBase {
   readonly columns: readonly PlanColumn[];
   readonly estimatedRows: number;
+}
+
+interface PhysicalUnary extends PhysicalBase {
+  readonly child: PhysicalPlan;
 }
 
 export interface TableAccess {
@@ -247,37 +254,23 @@ export interface PhysicalVirtualScan extends PhysicalBase {
   readonly conditions?: readonly Expression[];
 }
 
-export interface PhysicalValues extends PhysicalBase {
-  readonly kind: 'values';
-  readonly rows: readonly (readonly Expression[])[];
-}
+export interface PhysicalValues extends PhysicalBase, ValuesPlan {}
 
-export interface PhysicalJsonTable extends PhysicalBase {
-  readonly kind: 'json-table';
-  readonly alias: string;
-  readonly document: Expression;
-  readonly part: JsonTablePart;
-}
+export interface PhysicalJsonTable extends PhysicalBase, JsonTablePlan {}
 
-export interface PhysicalStoredCall extends PhysicalBase {
-  readonly kind: 'stored-call';
-  readonly program: WaitingFunction;
-  readonly args: readonly Expression[];
-}
+export interface PhysicalStoredCall extends PhysicalBase, Omit<StoredCall, 'hasEffects'> {}
 
 export interface PhysicalTextSearch extends PhysicalBase, Omit<TextSearch, 'columns'> {}
 
-export interface PhysicalFilter extends PhysicalBase {
+export interface PhysicalFilter extends PhysicalUnary {
   readonly kind: 'filter';
-  readonly child: PhysicalPlan;
   readonly conditions: readonly Expression[];
   /** The conditions do not depend on the row. They are tested once, and the child runs only if they hold. */
   readonly isConstant?: boolean | undefined;
 }
 
-export interface PhysicalProject extends PhysicalBase {
+export interface PhysicalProject extends PhysicalUnary {
   readonly kind: 'project';
-  readonly child: PhysicalPlan;
   readonly expressions: readonly Expression[];
 }
 
@@ -309,28 +302,18 @@ export interface PhysicalLoopJoin extends PhysicalBase {
  * A hash join whose right side reads only the keys of the current batch of left rows. The scan in `right` whose
  * `givenBy` equals `number` receives the ranges that `bindings` produce for each left row.
  */
-export interface PhysicalIndexJoin extends PhysicalBase {
+export interface PhysicalIndexJoin extends Omit<PhysicalHashJoin, 'kind'> {
   readonly kind: 'index-join';
   readonly type: Exclude<PhysicalJoinType, 'null-aware-anti'>;
   readonly number: number;
-  readonly left: PhysicalPlan;
-  readonly right: PhysicalPlan;
   /** Left columns that the ranges refer to, and the parameter each is put into. */
   readonly bindings: readonly { readonly column: number; readonly slot: number }[];
-  readonly leftKeys: readonly Expression[];
-  readonly rightKeys: readonly Expression[];
-  readonly nullSafe: readonly boolean[];
-  readonly conditions: readonly Expression[];
   /** The plan above relies on the order of the left rows, and may stop early. */
   readonly keepsOrder?: boolean;
 }
 
-export type PhysicalApplyMode =
-  | { readonly kind: 'scalar' }
-  | { readonly kind: 'exists' }
-  | { readonly kind: 'quantified'; readonly comparison: Expression }
-  /** A lateral join, or a row-by-row index join in which `right` looks up the left row's key. */
-  | { readonly kind: 'join'; readonly outer: boolean; readonly conditions: readonly Expression[] };
+/** The mode 'join' is a lateral join, or a row-by-row index join in which `right` looks up the left row's key. */
+export type PhysicalApplyMode = Exclude<ApplyMode, { kind: 'in-place' }>;
 
 export interface PhysicalApply extends PhysicalBase {
   readonly kind: 'apply';
@@ -351,9 +334,8 @@ export interface PhysicalApply extends PhysicalBase {
   readonly keys?: { readonly left: readonly Expression[]; readonly right: readonly Expression[] } | undefined;
 }
 
-export interface PhysicalAggregate extends PhysicalBase {
+export interface PhysicalAggregate extends PhysicalUnary {
   readonly kind: 'aggregate';
-  readonly child: PhysicalPlan;
   readonly groupBy: readonly Expression[];
   readonly aggregates: readonly AggregateCall[];
   /** The rows of each group are adjacent, so stream aggregation is possible. */
@@ -364,48 +346,29 @@ export interface PhysicalAggregate extends PhysicalBase {
   readonly countedTable?: TableId | undefined;
 }
 
-export interface PhysicalExpand extends PhysicalBase {
-  readonly kind: 'expand';
-  readonly child: PhysicalPlan;
-  readonly groups: readonly Expression[];
-  readonly sets: readonly (readonly number[])[];
-}
+export interface PhysicalExpand extends PhysicalUnary, Omit<Expand, 'child'> {}
 
-export interface PhysicalWindow extends PhysicalBase {
-  readonly kind: 'window';
-  readonly child: PhysicalPlan;
-  readonly partitionBy: readonly Expression[];
-  readonly orderBy: readonly SortItem[];
-  readonly frame: WindowFrame | undefined;
-  readonly calls: readonly WindowCall[];
-}
+export interface PhysicalWindow extends PhysicalUnary, Omit<WindowPlan, 'child'> {}
 
-export interface PhysicalSort extends PhysicalBase {
+export interface PhysicalSort extends PhysicalUnary {
   readonly kind: 'sort';
-  readonly child: PhysicalPlan;
   readonly items: readonly SortItem[];
 }
 
-export interface PhysicalTopN extends PhysicalBase {
+export interface PhysicalTopN extends Omit<PhysicalLimit, 'kind'> {
   readonly kind: 'top-n';
-  readonly child: PhysicalPlan;
   readonly items: readonly SortItem[];
-  readonly count: Expression;
-  readonly offset: Expression | undefined;
-  readonly found: FoundRowsOf | undefined;
 }
 
-export interface PhysicalLimit extends PhysicalBase {
+export interface PhysicalLimit extends PhysicalUnary {
   readonly kind: 'limit';
-  readonly child: PhysicalPlan;
   readonly count: Expression;
   readonly offset: Expression | undefined;
   readonly found: FoundRowsOf | undefined;
 }
 
-export interface PhysicalDistinct extends PhysicalBase {
+export interface PhysicalDistinct extends PhysicalUnary {
   readonly kind: 'distinct';
-  readonly child: PhysicalPlan;
 }
 
 export interface PhysicalSetOperation extends PhysicalBase {
@@ -431,15 +394,13 @@ export interface PhysicalRecursiveCte extends PhysicalBase {
   readonly distinct: boolean;
 }
 
-export interface PhysicalMaxOneRow extends PhysicalBase {
+export interface PhysicalMaxOneRow extends PhysicalUnary {
   readonly kind: 'max-one-row';
-  readonly child: PhysicalPlan;
 }
 
 /** Gathers, in any order, the rows of all columnar nodes, each of which runs `child` on its shard of the tables. */
-export interface PhysicalExchange extends PhysicalBase {
+export interface PhysicalExchange extends PhysicalUnary {
   readonly kind: 'exchange';
-  readonly child: PhysicalPlan;
   /** An integer shuffle key. Each node receives only the rows whose key belongs to its shard. */
   readonly key?: Expression | undefined;
 }

@@ -1,6 +1,7 @@
 /** Constructors of logical plan nodes that compute `columns` consistently. */
 
 import { type Expression, fieldTypes, roundedToDeclaredScale } from '../../../engine/index.ts';
+import { columnOf } from './expressions.ts';
 import type {
   Apply,
   ApplyMode,
@@ -10,11 +11,10 @@ import type {
   LogicalPlan,
   PlanColumn,
   Projection,
-  Selection,
-  Sort,
   SortItem,
   ValuesPlan,
 } from './logical-plan.ts';
+import { memoized } from './memoize.ts';
 
 export function nullableColumns(columns: readonly PlanColumn[]): PlanColumn[] {
   return columns.map((column) =>
@@ -27,8 +27,7 @@ export const oneRow: ValuesPlan = { kind: 'values', columns: [], rows: [[]] };
 
 export function select(child: LogicalPlan, conditions: readonly Expression[]): LogicalPlan {
   if (conditions.length === 0) return child;
-  const selection: Selection = { kind: 'selection', child, columns: child.columns, conditions };
-  return selection;
+  return { kind: 'selection', child, columns: child.columns, conditions };
 }
 
 /** Returns a filter that predicate pushdown leaves where it is. */
@@ -48,11 +47,7 @@ export function project(
 
 /** Keeps some of the child's columns, in the given order. */
 export function keep(child: LogicalPlan, columns: readonly PlanColumn[]): Projection {
-  return project(
-    child,
-    columns,
-    columns.map((column) => ({ kind: 'column', index: column.uid, type: column.type, name: column.name })),
-  );
+  return project(child, columns, columns.map(columnOf));
 }
 
 export function join(
@@ -80,6 +75,15 @@ export function apply(left: LogicalPlan, right: LogicalPlan, mode: ApplyMode, ou
   return { kind: 'apply', mode, left, right, columns: [...left.columns, ...output] };
 }
 
+export function lateralJoin(
+  left: LogicalPlan,
+  right: LogicalPlan,
+  outer: boolean,
+  conditions: readonly Expression[] = [],
+): Apply {
+  return apply(left, right, { kind: 'join', outer, conditions }, right.columns);
+}
+
 export function applyPending(plan: LogicalPlan, applies: readonly PendingApply[]): LogicalPlan {
   return applies.reduce<LogicalPlan>((left, { mode, plan: right, output }) => apply(left, right, mode, output), plan);
 }
@@ -87,8 +91,7 @@ export function applyPending(plan: LogicalPlan, applies: readonly PendingApply[]
 export function sort(child: LogicalPlan, items: readonly SortItem[]): LogicalPlan {
   if (items.length === 0) return child;
   const keys = items.map((item) => ({ ...item, expression: roundedToDeclaredScale(item.expression) }));
-  const node: Sort = { kind: 'sort', child, columns: child.columns, items: keys };
-  return node;
+  return { kind: 'sort', child, columns: child.columns, items: keys };
 }
 
 export function limit(child: LogicalPlan, count: Expression, offset: Expression | undefined): Limit {
@@ -109,21 +112,16 @@ export function unionAll(children: readonly LogicalPlan[], columns: readonly Pla
 }
 
 /** The same join with its sides exchanged. */
-export function turned(plan: Join): Join {
-  let other = turnedJoins.get(plan);
-  if (other === undefined) {
-    other = { ...plan, left: plan.right, right: plan.left, columns: [...plan.right.columns, ...plan.left.columns] };
-    turnedJoins.set(plan, other);
-  }
-  return other;
+function swapSides(plan: Join): Join {
+  return { ...plan, left: plan.right, right: plan.left, columns: [...plan.right.columns, ...plan.left.columns] };
 }
 
 /** The optimizer caches its estimates by plan node, so each join is turned only once. */
-const turnedJoins = new WeakMap<Join, Join>();
+const swappedJoins = new WeakMap<Join, Join>();
 
 /** Returns the join, and also its mirror image if the sides may be exchanged. */
 export function bothWays(plan: Join): readonly Join[] {
-  return plan.type === 'inner' && !plan.straight ? [plan, turned(plan)] : [plan];
+  return plan.type === 'inner' && !plan.straight ? [plan, memoized(swappedJoins, plan, swapSides)] : [plan];
 }
 
 /** A subquery to be applied to the block's rows before the expression that uses `column` is evaluated. */

@@ -1,8 +1,9 @@
 /** Traverses and rebuilds logical plans, and finds the outer columns that a plan references. */
 
 import { type Expression, isPure, type WindowDescriptor } from '../../../engine/index.ts';
-import { callsWithSideEffects, forEachColumn } from './expressions.ts';
+import { callsWithSideEffects, type ExpressionMap, forEachColumn } from './expressions.ts';
 import {
+  type Aggregation,
   type ApplyMode,
   type CteDefinition,
   childrenOf,
@@ -12,6 +13,7 @@ import {
   type PlanColumn,
   type SortItem,
   type WindowFrame,
+  type WindowPlan,
 } from './logical-plan.ts';
 import { joinColumns } from './plan-builders.ts';
 
@@ -89,29 +91,34 @@ export function expressionsOf(plan: LogicalPlan): readonly Expression[] {
     case 'apply':
       return modeExpressions(plan.mode);
     case 'aggregation':
-      return [
-        ...plan.groupBy,
-        ...plan.aggregates.flatMap(({ descriptor }) => [
-          ...descriptor.args,
-          ...descriptor.orderBy.map((item) => item.expression),
-        ]),
-      ];
+      return aggregationExpressions(plan);
     case 'expand':
       return plan.groups;
     case 'window':
-      return [
-        ...plan.partitionBy,
-        ...plan.orderBy.map((item) => item.expression),
-        ...plan.calls.flatMap((call) => call.descriptor.args),
-        ...frameExpressions(plan.frame),
-      ];
+      return [...windowExpressions(plan), ...frameExpressions(plan.frame)];
     case 'sort':
-      return plan.items.map((item) => item.expression);
+      return sortKeys(plan.items);
     case 'limit':
       return plan.offset === undefined ? [plan.count] : [plan.count, plan.offset];
     default:
       return [];
   }
+}
+
+export function aggregationExpressions(plan: Pick<Aggregation, 'groupBy' | 'aggregates'>): readonly Expression[] {
+  const ofCalls = plan.aggregates.flatMap(({ descriptor }) => [...descriptor.args, ...sortKeys(descriptor.orderBy)]);
+  return [...plan.groupBy, ...ofCalls];
+}
+
+type WindowClauses = Pick<WindowPlan, 'partitionBy' | 'orderBy' | 'frame' | 'calls'>;
+
+/** Returns the keys of a window and the arguments of its calls, without the bounds of its frame. */
+export function windowExpressions({ partitionBy, orderBy, calls }: WindowClauses): readonly Expression[] {
+  return [...partitionBy, ...sortKeys(orderBy), ...calls.flatMap((call) => call.descriptor.args)];
+}
+
+function sortKeys(items: readonly SortItem[]): readonly Expression[] {
+  return items.map((item) => item.expression);
 }
 
 function modeExpressions(mode: ApplyMode): readonly Expression[] {
@@ -187,7 +194,7 @@ export function freeUids(plan: LogicalPlan): Set<number> {
 }
 
 /** The plan with `map` over each expression that its nodes evaluate, those of common table expressions included. */
-export function mapExpressions(plan: LogicalPlan, map: (expression: Expression) => Expression): LogicalPlan {
+export function mapExpressions(plan: LogicalPlan, map: ExpressionMap): LogicalPlan {
   const seen = new Set<CteDefinition>();
   const visit = (node: LogicalPlan): LogicalPlan => {
     if (node.kind === 'cte-reference' && !seen.has(node.definition)) {
@@ -200,7 +207,7 @@ export function mapExpressions(plan: LogicalPlan, map: (expression: Expression) 
 }
 
 /** Returns the node with `map` applied to the expressions that it evaluates itself. */
-export function mapOwnExpressions(plan: LogicalPlan, map: (expression: Expression) => Expression): LogicalPlan {
+export function mapOwnExpressions(plan: LogicalPlan, map: ExpressionMap): LogicalPlan {
   const item = ({ expression, descending }: SortItem): SortItem => ({ expression: map(expression), descending });
   switch (plan.kind) {
     case 'data-source':
@@ -228,17 +235,8 @@ export function mapOwnExpressions(plan: LogicalPlan, map: (expression: Expressio
     }
     case 'expand':
       return { ...plan, groups: plan.groups.map(map) };
-    case 'window': {
-      const calls = plan.calls.map(({ uid, descriptor }) => ({ uid, descriptor: mapWindowCall(descriptor, map) }));
-      const { partitionBy, orderBy, frame } = plan;
-      return {
-        ...plan,
-        partitionBy: partitionBy.map(map),
-        orderBy: orderBy.map(item),
-        frame: mapFrame(frame, map),
-        calls,
-      };
-    }
+    case 'window':
+      return mapWindow(plan, map);
     case 'sort':
       return { ...plan, items: plan.items.map(item) };
     default:
@@ -246,28 +244,35 @@ export function mapOwnExpressions(plan: LogicalPlan, map: (expression: Expressio
   }
 }
 
-export function mapMode(mode: ApplyMode, map: (expression: Expression) => Expression): ApplyMode {
+export function mapMode(mode: ApplyMode, map: ExpressionMap): ApplyMode {
   if (mode.kind === 'in-place')
     return { ...mode, result: mapMode(mode.result, map), guard: mode.guard && map(mode.guard) };
   if (mode.kind === 'quantified') return { ...mode, comparison: map(mode.comparison) };
   return mode.kind === 'join' ? { ...mode, conditions: mode.conditions.map(map) } : mode;
 }
 
-export function mapWindowCall(
-  descriptor: WindowDescriptor,
-  map: (expression: Expression) => Expression,
-): WindowDescriptor {
+export function mapWindow<T extends WindowClauses>(window: T, map: ExpressionMap): T {
+  const partitionBy = window.partitionBy.map(map);
+  const orderBy = window.orderBy.map(({ expression, descending }) => ({ expression: map(expression), descending }));
+  const frame = mapFrame(window.frame, map);
+  const calls = window.calls.map(({ uid, descriptor }) => ({ uid, descriptor: mapWindowCall(descriptor, map) }));
+  return { ...window, partitionBy, orderBy, frame, calls };
+}
+
+export function mapWindowCall(descriptor: WindowDescriptor, map: ExpressionMap): WindowDescriptor {
   const args = descriptor.args.map(map);
   const { aggregate } = descriptor;
   return { ...descriptor, args, aggregate: aggregate === undefined ? undefined : { ...aggregate, args } };
 }
 
-export function mapFrame(
-  frame: WindowFrame | undefined,
-  map: (expression: Expression) => Expression,
-): WindowFrame | undefined {
+function mapFrame(frame: WindowFrame | undefined, map: ExpressionMap): WindowFrame | undefined {
   if (frame === undefined) return undefined;
   const bound = (side: FrameBound): FrameBound =>
     side.kind === 'range' ? { kind: 'range', target: map(side.target) } : side;
   return { unit: frame.unit, start: bound(frame.start), end: bound(frame.end) };
+}
+
+/** Returns whether a plan reads any of the given columns of an outer query. */
+export function refersTo(plan: LogicalPlan, outer: ReadonlySet<number>): boolean {
+  return [...freeUids(plan)].some((uid) => outer.has(uid));
 }

@@ -3,8 +3,8 @@
 import type { Expression } from '../../../../engine/index.ts';
 import { columnUids, uidsOf } from '../../plan/expressions.ts';
 import type { DataSource, LogicalPlan, PlanColumn, VirtualSource } from '../../plan/logical-plan.ts';
-import { nullableColumns } from '../../plan/plan-builders.ts';
-import { expressionsOf, freeUids } from '../../plan/plan-walk.ts';
+import { joinColumns } from '../../plan/plan-builders.ts';
+import { expressionsOf, freeUids, mapChildren } from '../../plan/plan-walk.ts';
 
 export function pruneColumns(plan: LogicalPlan): LogicalPlan {
   return prune(plan, uidsOf(plan.columns));
@@ -50,13 +50,7 @@ function prune(plan: LogicalPlan, needed: ReadonlySet<number>): LogicalPlan {
       const below = withUids(needed, plan.conditions);
       const left = prune(plan.left, below);
       const right = prune(plan.right, below);
-      const columns =
-        plan.type === 'inner'
-          ? [...left.columns, ...right.columns]
-          : plan.type === 'left'
-            ? [...left.columns, ...nullableColumns(right.columns)]
-            : left.columns;
-      return { ...plan, left, right, columns };
+      return { ...plan, left, right, columns: joinColumns(plan.type, left, right) };
     }
     case 'apply': {
       const own = plan.columns.slice(plan.left.columns.length);
@@ -75,11 +69,7 @@ function prune(plan: LogicalPlan, needed: ReadonlySet<number>): LogicalPlan {
       const next = { ...plan, aggregates, columns };
       return { ...next, child: prune(plan.child, withUids(new Set(), expressionsOf(next))) };
     }
-    case 'expand': {
-      const own = plan.columns.slice(plan.child.columns.length);
-      const child = prune(plan.child, withUids(needed, plan.groups));
-      return { ...plan, child, columns: [...child.columns, ...own] };
-    }
+    case 'expand':
     case 'window': {
       const own = plan.columns.slice(plan.child.columns.length);
       const child = prune(plan.child, withUids(needed, expressionsOf(plan)));
@@ -91,13 +81,8 @@ function prune(plan: LogicalPlan, needed: ReadonlySet<number>): LogicalPlan {
       return { ...plan, child, columns: child.columns };
     }
     case 'set-operation':
-      return { ...plan, children: plan.children.map((child) => prune(child, uidsOf(child.columns))) };
     case 'recursive-cte':
-      return {
-        ...plan,
-        seed: prune(plan.seed, uidsOf(plan.seed.columns)),
-        step: prune(plan.step, uidsOf(plan.step.columns)),
-      };
+      return mapChildren(plan, pruneColumns);
   }
 }
 

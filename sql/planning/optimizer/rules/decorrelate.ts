@@ -5,10 +5,10 @@
  */
 
 import { type Expression, fieldTypes } from '../../../../engine/index.ts';
-import { columnUids, conjuncts, substituteColumns, touches, uidsOf } from '../../plan/expressions.ts';
+import { columnOf, columnUids, conjuncts, substituteColumns, touches, uidsOf } from '../../plan/expressions.ts';
 import type { Apply, JoinType, LogicalPlan, Selection } from '../../plan/logical-plan.ts';
-import { join, select } from '../../plan/plan-builders.ts';
-import { expressionsOf, freeUids, mapChildren, mapOwnExpressions, nodesOf } from '../../plan/plan-walk.ts';
+import { join, project, select } from '../../plan/plan-builders.ts';
+import { expressionsOf, mapChildren, mapOwnExpressions, nodesOf, refersTo } from '../../plan/plan-walk.ts';
 import { pruneColumns } from './column-pruning.ts';
 
 export function decorrelate(plan: LogicalPlan): LogicalPlan {
@@ -132,52 +132,33 @@ interface Hoisted {
  */
 function hoist(plan: LogicalPlan, left: LogicalPlan): Hoisted | undefined {
   const outer = uidsOf(left.columns);
-  const isFree = (candidate: LogicalPlan): boolean => {
-    for (const uid of freeUids(candidate)) if (outer.has(uid)) return false;
-    return true;
-  };
-  if (isFree(plan)) return { plan, conditions: [] };
   const conditions: Expression[] = [];
+  const hoistCorrelated = (own: readonly Expression[]): Expression[] => {
+    conditions.push(...own.filter((condition) => touches(condition, outer)));
+    return own.filter((condition) => !touches(condition, outer));
+  };
   const strip = (node: LogicalPlan): LogicalPlan | undefined => {
-    if (isFree(node)) return node;
+    if (!refersTo(node, outer)) return node;
     switch (node.kind) {
       case 'selection': {
         const child = strip(node.child);
-        if (child === undefined) return undefined;
-        conditions.push(...node.conditions.filter((condition) => touches(condition, outer)));
-        return select(
-          child,
-          node.conditions.filter((condition) => !touches(condition, outer)),
-        );
+        return child && select(child, hoistCorrelated(node.conditions));
       }
       case 'data-source':
-        conditions.push(...node.conditions.filter((condition) => touches(condition, outer)));
-        return { ...node, conditions: node.conditions.filter((condition) => !touches(condition, outer)) };
+        return { ...node, conditions: hoistCorrelated(node.conditions) };
       case 'projection': {
         const child = strip(node.child);
         if (child === undefined || node.expressions.some((expression) => touches(expression, outer))) return undefined;
         const known = uidsOf(node.columns);
         const missing = child.columns.filter((column) => !known.has(column.uid));
-        return {
-          ...node,
-          child,
-          columns: [...node.columns, ...missing],
-          expressions: [
-            ...node.expressions,
-            ...missing.map(
-              (column): Expression => ({ kind: 'column', index: column.uid, type: column.type, name: column.name }),
-            ),
-          ],
-        };
+        return project(child, [...node.columns, ...missing], [...node.expressions, ...missing.map(columnOf)]);
       }
       case 'join': {
         if (node.type !== 'inner') return undefined;
         const leftChild = strip(node.left);
         const rightChild = strip(node.right);
         if (leftChild === undefined || rightChild === undefined) return undefined;
-        conditions.push(...node.conditions.filter((condition) => touches(condition, outer)));
-        const kept = node.conditions.filter((condition) => !touches(condition, outer));
-        return join('inner', leftChild, rightChild, kept, node.straight);
+        return join('inner', leftChild, rightChild, hoistCorrelated(node.conditions), node.straight);
       }
       case 'sort':
         return strip(node.child);

@@ -9,6 +9,7 @@ import type { Expression } from '../../../../engine/index.ts';
 import { columnUids } from '../../plan/expressions.ts';
 import { hasOneRowPerKey } from '../../plan/functional-dependency.ts';
 import type { Join, LogicalPlan } from '../../plan/logical-plan.ts';
+import { memoized } from '../../plan/memoize.ts';
 import { join, keep, select } from '../../plan/plan-builders.ts';
 import { mapChildren } from '../../plan/plan-walk.ts';
 import { readsOnlyColumns } from '../access-path.ts';
@@ -194,29 +195,13 @@ class Group {
       const conditions = type === 'inner' ? between.map(({ expression }) => expression) : own;
       const step = { left, right, type, conditions };
       const key = `${next} ${between.map((condition) => this.#conditions.indexOf(condition)).join()}`;
-      const cost = stepCost(step, this.#rowsOf(all, step), this.#lookup(key, step));
+      const rows = memoized(this.#rows, all, () => estimateRows(joinOf(step)));
+      const perLookup = memoized(this.#lookups, key, () => lookupCost(joinOf(step), 1));
+      const cost = stepCost(step, rows, perLookup);
       steps.push({ all, join: step, isConnected: conditions.length > 0, cost });
     }
     const connected = steps.filter(({ isConnected }) => isConnected);
     return connected.length > 0 ? connected : steps;
-  }
-
-  #rowsOf(all: bigint, step: JoinStep): number {
-    let rows = this.#rows.get(all);
-    if (rows === undefined) {
-      rows = estimateRows(joinOf(step));
-      this.#rows.set(all, rows);
-    }
-    return rows;
-  }
-
-  #lookup(key: string, step: JoinStep): number {
-    let cost = this.#lookups.get(key);
-    if (cost === undefined) {
-      cost = lookupCost(joinOf(step), 1);
-      this.#lookups.set(key, cost);
-    }
-    return cost;
   }
 }
 

@@ -3,10 +3,11 @@
  * on them.
  */
 
-import { isVolatile, uidsOf } from '../../plan/expressions.ts';
-import type { Apply, Limit, LogicalPlan, SortItem } from '../../plan/logical-plan.ts';
+import { coveredBy, isVolatile, uidsOf } from '../../plan/expressions.ts';
+import type { Apply, Limit, LogicalPlan } from '../../plan/logical-plan.ts';
 import { sort } from '../../plan/plan-builders.ts';
 import { hasSideEffects, mapChildren } from '../../plan/plan-walk.ts';
+import { orderBelow } from '../ordered-plan.ts';
 
 export function delaySubqueries(plan: LogicalPlan): LogicalPlan {
   const rebuilt = mapChildren(plan, delaySubqueries);
@@ -26,13 +27,8 @@ function limitedFirst(limit: Limit): LogicalPlan | undefined {
   let rows: LogicalPlan = projection.child;
   while (isValue(rows)) rows = rows.left;
   const known = uidsOf(rows.columns);
-  const items: SortItem[] = [];
-  for (const { expression: key, descending } of order) {
-    const at = projection.columns.findIndex(({ uid }) => key.kind === 'column' && uid === key.index);
-    const expression = projection.expressions[at];
-    if (expression?.kind !== 'column' || !known.has(expression.index)) return undefined;
-    items.push({ expression, descending });
-  }
+  const items = orderBelow(projection, order);
+  if (items === undefined || !items.every(({ expression }) => coveredBy(expression, known))) return undefined;
   const few: Limit = { ...limit, child: sort(rows, items), columns: rows.columns };
   const over = (plan: LogicalPlan): LogicalPlan => (isValue(plan) ? { ...plan, left: over(plan.left) } : few);
   // The rows are sorted again, because a subquery that becomes a join may not preserve their order.

@@ -1,6 +1,6 @@
 /** Runs the logical optimizer rules in order. Each takes a whole plan and returns an equivalent one. */
 
-import { columnOf } from '../../plan/expressions.ts';
+import { columnOf, hasSameUids } from '../../plan/expressions.ts';
 import type { LogicalPlan } from '../../plan/logical-plan.ts';
 import type { OptimizerRule } from '../../plan/optimizer-rules.ts';
 import { keep } from '../../plan/plan-builders.ts';
@@ -80,14 +80,7 @@ export function rewriteSubqueries(plan: LogicalPlan, context: OptimizerContext, 
 
 export function optimize(plan: LogicalPlan, context: OptimizerContext, trace?: RuleTrace): LogicalPlan {
   const optimized = applyRules(MAIN_RULES, plan, context, trace);
-  return sameColumns(plan, optimized) ? optimized : keep(optimized, plan.columns);
-}
-
-function sameColumns(before: LogicalPlan, after: LogicalPlan): boolean {
-  return (
-    before.columns.length === after.columns.length &&
-    before.columns.every((column, i) => column.uid === after.columns[i]?.uid)
-  );
+  return hasSameUids(plan.columns, optimized.columns) ? optimized : keep(optimized, plan.columns);
 }
 
 /** A common table expression that is read once is just a derived table. The others are prepared for estimates. */

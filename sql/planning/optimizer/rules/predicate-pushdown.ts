@@ -3,7 +3,7 @@
  * conditions to inner joins, and factors common conjuncts out of ORs to expose join conditions.
  */
 
-import type { Expression } from '../../../../engine/index.ts';
+import { type Expression, operandsOf } from '../../../../engine/index.ts';
 import { nodeCount } from '../../plan/expansion-limit.ts';
 import {
   columnOf,
@@ -81,17 +81,14 @@ function pushInto(plan: LogicalPlan, conditions: readonly Expression[]): Logical
     case 'set-operation':
       return pushIntoBranches(plan, conditions);
     default:
-      return select(
-        mapChildren(plan, (child) => push(child, [])),
-        conditions,
-      );
+      return select(mapChildren(plan, pushDownPredicates), conditions);
   }
 }
 
 /** Factors out common conjuncts: (a AND b) OR (a AND c) becomes a, and b OR c. */
 export function factorise(condition: Expression): readonly Expression[] {
   if (condition.kind !== 'call' || condition.name !== 'or') return conjuncts(condition);
-  const branches = disjuncts(condition).map((branch) => conjuncts(branch));
+  const branches = operandsOf('or', condition).map((branch) => conjuncts(branch));
   const [first = [], ...others] = branches;
   const has = (parts: readonly Expression[], part: Expression): boolean =>
     parts.some((candidate) => isSameCondition(candidate, part));
@@ -116,15 +113,6 @@ function hasSameTypes(left: Expression, right: Expression): boolean {
   return left.args.every((arg, i) => hasSameTypes(arg, right.args[i] as Expression));
 }
 
-function disjuncts(expression: Expression, into: Expression[] = []): Expression[] {
-  if (expression.kind === 'call' && expression.name === 'or') {
-    for (const arg of expression.args) disjuncts(arg, into);
-  } else {
-    into.push(expression);
-  }
-  return into;
-}
-
 function split<T>(items: readonly T[], test: (item: T) => boolean): readonly [readonly T[], readonly T[]] {
   return [items.filter(test), items.filter((item) => !test(item))];
 }
@@ -138,9 +126,7 @@ function staysSmall(condition: Expression, byUid: ReadonlyMap<number, Expression
 
 function pushThroughProjection(plan: Projection, conditions: readonly Expression[]): LogicalPlan {
   const byUid = new Map(plan.columns.map((column, i) => [column.uid, plan.expressions[i] as Expression]));
-  const computed = new Set(
-    plan.columns.filter((_, i) => isVolatile(plan.expressions[i] as Expression)).map((c) => c.uid),
-  );
+  const computed = uidsOf(plan.columns.filter((_, i) => isVolatile(plan.expressions[i] as Expression)));
   const [movable, fixed] = split(
     conditions,
     (condition) => !isVolatile(condition) && !touches(condition, computed) && staysSmall(condition, byUid),
@@ -211,7 +197,7 @@ function withoutNullKeys(condition: Expression, between: readonly Expression[]):
       ? key
       : undefined;
   };
-  const branches = disjuncts(condition);
+  const branches = operandsOf('or', condition);
   const keys = branches.flatMap((branch) => rejectedKey(branch) ?? []);
   if (keys.length === 0) return [condition];
   const kept = branches.filter((branch) => rejectedKey(branch) === undefined);
@@ -332,12 +318,7 @@ function pushIntoBranches(plan: SetOperation, conditions: readonly Expression[])
     comparesRows ? keepsEqualRows(plan) : (condition) => !isVolatile(condition),
   );
   const children = plan.children.map((child) => {
-    const byUid = new Map(
-      plan.columns.map((column, i) => {
-        const source = child.columns[i];
-        return [column.uid, source === undefined ? columnOf(column) : columnOf(source)];
-      }),
-    );
+    const byUid = new Map(plan.columns.map((column, i) => [column.uid, columnOf(child.columns[i] ?? column)]));
     return push(
       child,
       movable.map((condition) => substituteColumns(condition, byUid)),

@@ -43,9 +43,6 @@ function filterOf({ reference, conditions }: FilteredReference, query: LogicalPl
   const own = uidsOf(reference.columns);
   const usable = conditions.filter((condition) => coveredBy(condition, own) && !isVolatile(condition));
   if (usable.length === 0) return undefined;
-  const byUid = new Map<number, Expression>();
-  query.columns.forEach((column, i) => {
-    byUid.set(reference.columns[i]?.uid ?? -1, columnOf(column));
-  });
+  const byUid = new Map(query.columns.map((column, i) => [reference.columns[i]?.uid ?? -1, columnOf(column)]));
   return substituteColumns(connected('and', usable), byUid);
 }

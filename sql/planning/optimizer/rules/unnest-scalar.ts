@@ -12,7 +12,7 @@ import { columnOf, coveredBy, touches, uidsOf } from '../../plan/expressions.ts'
 import { hasOneRowPerKey } from '../../plan/functional-dependency.ts';
 import type { Aggregation, Apply, LogicalPlan, PlanColumn, Projection } from '../../plan/logical-plan.ts';
 import { join, project, select } from '../../plan/plan-builders.ts';
-import { freeUids, hasSideEffects, mapChildren } from '../../plan/plan-walk.ts';
+import { hasSideEffects, mapChildren, refersTo } from '../../plan/plan-walk.ts';
 import { readsAnyColumns, readsOnlyColumns } from '../access-path.ts';
 import { estimateRows } from '../cardinality.ts';
 import { readCost } from '../cost.ts';
@@ -125,11 +125,6 @@ function unnestExists(
 }
 
 const ZERO: Expression = { kind: 'constant', value: 0, type: fieldTypes.bigint() };
-
-function refersTo(plan: LogicalPlan, outer: ReadonlySet<number>): boolean {
-  for (const uid of freeUids(plan)) if (outer.has(uid)) return true;
-  return false;
-}
 
 interface KeyPair {
   readonly inner: Extract<Expression, { kind: 'column' }>;

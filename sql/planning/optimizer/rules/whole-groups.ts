@@ -6,21 +6,10 @@
 
 import type { Expression, FieldType } from '../../../../engine/index.ts';
 import { ExpressionIndex } from '../../plan/expression-index.ts';
-import { isVolatile } from '../../plan/expressions.ts';
+import { COMPARISON_OPERATORS, isVolatile } from '../../plan/expressions.ts';
 
 /** These compare an operand as grouping does. An operand that is compared in another way is wrapped in a cast. */
-const COMPARISONS: ReadonlySet<string> = new Set([
-  '=',
-  '<=>',
-  '<>',
-  '<',
-  '<=',
-  '>',
-  '>=',
-  'in',
-  'is null',
-  'is not null',
-]);
+const COMPARISONS: ReadonlySet<string> = new Set([...COMPARISON_OPERATORS, 'in', 'is null', 'is not null']);
 
 /** Strings have collations, floating-point numbers have two zeros, and JSON has both 1 and 1.0. */
 function areEqualValuesIdentical(type: FieldType): boolean {
