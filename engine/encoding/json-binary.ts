@@ -7,6 +7,7 @@
  */
 
 import { AssertionError, ByteReader, ByteWriter } from '../../base/index.ts';
+import { sqlErrors } from '../errors/sql-errors.ts';
 import { DateTime } from '../types/date-time.ts';
 import { canonicalInt } from '../types/datum.ts';
 import { Decimal, digitCount } from '../types/decimal.ts';
@@ -114,7 +115,11 @@ function writeContainer(writer: ByteWriter, keys: readonly string[], values: rea
   const keyEntries = start + CONTAINER_HEADER;
   const valueEntries = keyEntries + keys.length * KEY_ENTRY;
   writer.u32le(values.length).u32le(0);
-  for (const key of keys) writer.u32le(0).u16le(Buffer.byteLength(key));
+  for (const key of keys) {
+    const length = Buffer.byteLength(key);
+    if (length > 0xffff) throw sqlErrors.jsonKeyTooBig();
+    writer.u32le(0).u16le(length);
+  }
   for (const value of values) writer.u8(typeCode(value)).u32le(0);
   for (let i = 0; i < keys.length; i++) {
     writer.setU32le(keyEntries + i * KEY_ENTRY, writer.length - start);

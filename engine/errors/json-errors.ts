@@ -29,6 +29,7 @@ export const jsonErrors = {
       '42000',
       `JSON column '${column}' supports indexing only via generated columns on a specified JSON path.`,
     ),
+  jsonKeyTooBig: () => error(3151, '22032', 'The JSON object contains a key name that is too long.'),
   jsonVacuousPath: () => error(3153, '42000', "The path expression '$' is not allowed in this context."),
   jsonBadOneOrAllArg: (functionName: string) =>
     error(3154, '42000', `The oneOrAll argument to ${functionName} may take these values: 'one' or 'all'.`),
