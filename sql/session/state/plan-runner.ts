@@ -125,7 +125,8 @@ export class PlanRunner {
     run.lockedTables = plan.lockedTables;
     const { selectLimit } = state;
     const isInProgram = (this.#session.programs?.running.length ?? 0) > 0;
-    if (selectLimit < MAX_SELECT_LIMIT && kind === 'select' && plan.hasLimit !== true && !isInProgram) {
+    const isForClient = !isInProgram && answer.isExpression !== true;
+    if (selectLimit < MAX_SELECT_LIMIT && kind === 'select' && plan.hasLimit !== true && isForClient) {
       run.selectLimit = selectLimit;
     }
     if (outer !== undefined) return this.#runInner(plan, run, answer);

@@ -54,3 +54,11 @@ test('SHOW CREATE VIEW prints a definer whose user name contains @', async (cont
   await sql.query("CREATE DEFINER = 'ann@example.com'@'%' VIEW d.v AS SELECT 1");
   assert.match(String((await sql.query('SHOW CREATE VIEW d.v')).rows[0]?.[1]), /DEFINER=`ann@example.com`@`%` /);
 });
+
+test('sql_select_limit = 0 does not turn the values of SET into NULL', async (context) => {
+  const sql = await SqlHarness.open();
+  context.after(() => sql.close());
+  await sql.query('SET sql_select_limit = 0');
+  await runWithValues(sql.session, "SET sql_mode = ?, @a = CONCAT('a', 'b')", ['ANSI_QUOTES'], new CapturingWriter());
+  assert.deepEqual((await sql.query('SELECT @@sql_mode, @a LIMIT 1')).rows, [['ANSI_QUOTES', 'ab']]);
+});
