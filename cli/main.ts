@@ -82,7 +82,7 @@ role('start', 'run a complete database server, alone or as a node of a cluster')
     if (config.node.addr !== '') return run('start', flags, config, (await import('./node/node.ts')).openNode);
     const { storesOf } = await import('./several-stores/store-count.ts');
     const stores = await storesOf(config);
-    if (stores === 1) return run('start', flags, config, (await import('./embedded.ts')).openEmbeddedCluster);
+    if (stores === 1) return run('start', flags, config, (await import('./single-server.ts')).openSingleServer);
     const { runSeveralStores } = await import('./several-stores/run.ts');
     await runSeveralStores(config, { stores, ...flags });
   });

@@ -12,7 +12,7 @@ import { parseArgs } from 'node:util';
 import { type Connection, createConnection } from 'mysql2/promise';
 import { createLogger, defined, loadConfig, Opened, realEnv } from '../../base/index.ts';
 import { configSchema } from '../../cli/config.ts';
-import { openEmbeddedCluster } from '../../cli/embedded.ts';
+import { openSingleServer } from '../../cli/single-server.ts';
 import { memorySettings } from '../../cli/memory-settings.ts';
 
 const ROWS = 1000;
@@ -80,7 +80,7 @@ export async function runDashboard(argv: readonly string[]): Promise<number> {
   });
   const log = createLogger({ level: 'warn' });
   const { config: sized, memory } = memorySettings('start', config, realEnv.host, log);
-  const server = await openEmbeddedCluster(
+  const server = await openSingleServer(
     { env: { ...realEnv, host: memory.host }, config: sized, log, memory },
     new Opened(),
   );

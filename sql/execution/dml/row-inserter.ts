@@ -238,10 +238,10 @@ export class RowInserter {
     const isComplete = namesColumns && !this.#changer.triggers.hasBefore('INSERT');
     session.gives(table, isComplete ? new Set(given) : undefined, true);
     if (replace && !this.#changer.isWithoutChildren(session)) session.replaces();
-    return new InsertRun(session, new InsertIds(session.statement, this.#statementIdSource(session)), before);
+    return new InsertRun(session, new InsertIds(session.statement, this.#autoIncrementSource(session)), before);
   }
 
-  #statementIdSource({ statement, transaction }: WriteSession): IdSource | undefined {
+  #autoIncrementSource({ statement, transaction }: WriteSession): IdSource | undefined {
     const { ids } = this.#catalog;
     const source = this.#idSource;
     if (source === undefined) return undefined;

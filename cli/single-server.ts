@@ -77,7 +77,7 @@ function inMemory({ disk, host, random }: Env, config: Config, opened: Opened): 
 }
 
 /** Opens the store, PD, the SQL layer and its listeners. Rejects with StoreError, DiskError or a listen error. */
-export async function openEmbeddedCluster(parts: ProcessParts, opened: Opened): Promise<RunningRole> {
+export async function openSingleServer(parts: ProcessParts, opened: Opened): Promise<RunningRole> {
   const { env, config: given, log, memory } = parts;
   const config = given.server.memory ? inMemory(env, given, opened) : given;
   const stored = config.server.memory ? { ...env, disk: new MemoryDisk() } : env;
