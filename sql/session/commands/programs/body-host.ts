@@ -6,7 +6,6 @@
 import { isPromise, type ValueOrPromise } from '../../../../base/index.ts';
 import {
   type Batch,
-  type Datum,
   type EvaluationContext,
   type SpillableRowBuffer,
   type SqlWarning,
@@ -23,6 +22,7 @@ import type { Diagnostics } from '../../../statement/diagnostics.ts';
 import type { Need } from '../../../statement/required-privileges.ts';
 import type { OkResult, ResultColumn } from '../../../statement/result.ts';
 import type { PreparedStatement } from '../../plan-cache/prepared-statements.ts';
+import { CapturingWriter } from '../../state/capture.ts';
 import type { Session } from '../../state/session.ts';
 import { StatementRun } from '../../state/statement-run.ts';
 import { recordFailure } from '../../state/transaction-errors.ts';
@@ -32,33 +32,22 @@ import type { InnerRunner } from './inner-runner.ts';
 import { findProcedure, insideProgram } from './program-settings.ts';
 
 /** Collects the rows of a query whose result the program itself uses. */
-class KeepingWriter implements ResultWriter {
-  found: readonly ResultColumn[] = [];
-  readonly kept: Datum[][] = [];
+class LimitedWriter extends CapturingWriter {
   readonly #maxRows: number;
 
   constructor(maxRows: number) {
+    super();
     this.#maxRows = maxRows;
   }
 
-  ok(): void {}
-
-  columns(columns: readonly ResultColumn[]): void {
-    this.found = columns;
+  override rows(batch: Batch): void {
+    if (this.resultRows.length + batch.length > this.#maxRows) throw sqlErrors.tooManyRows();
+    super.rows(batch);
   }
-
-  rows(batch: Batch): void {
-    if (this.kept.length + batch.length > this.#maxRows) throw sqlErrors.tooManyRows();
-    for (let row = 0; row < batch.length; row++) {
-      this.kept.push(batch.columns.map((column) => column.values[row] ?? null));
-    }
-  }
-
-  end(): void {}
 }
 
 /** Buffers the rows of a cursor. */
-class HoldingWriter implements ResultWriter {
+class CursorWriter implements ResultWriter {
   held: SpillableRowBuffer | undefined;
   readonly #session: Session;
 
@@ -241,13 +230,13 @@ export class BodyHost implements ProgramHost {
   }
 
   async query(statement: BodySql, parameters: readonly TypedValue[], maxRows: number): Promise<BufferedRows> {
-    const writer = new KeepingWriter(maxRows);
+    const writer = new LimitedWriter(maxRows);
     await this.#runTo(statement, parameters, writer);
-    return { columns: writer.found, rows: writer.kept };
+    return { columns: writer.resultColumns, rows: writer.resultRows };
   }
 
   async hold(statement: BodySql, parameters: readonly TypedValue[]): Promise<SpillableRowBuffer> {
-    const writer = new HoldingWriter(this.#session);
+    const writer = new CursorWriter(this.#session);
     try {
       await this.#runTo(statement, parameters, writer);
     } catch (error) {

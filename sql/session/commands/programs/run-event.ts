@@ -8,12 +8,12 @@ import { BodyHost } from './body-host.ts';
 import { insideProgram } from './program-settings.ts';
 
 /** Discards the results of the event's queries. */
-class UnseenWriter extends CapturingWriter {
+class DiscardingWriter extends CapturingWriter {
   override rows(): void {}
 }
 
 export async function runEvent(session: Session, info: ProgramInfo): Promise<void> {
-  const host = { inner: undefined, outer: undefined, writer: new UnseenWriter(), handled: () => undefined };
+  const host = { inner: undefined, outer: undefined, writer: new DiscardingWriter(), handled: () => undefined };
   if (info.event !== undefined) session.state.variables.setByName('time_zone', info.event.timeZone);
   const program = compiledProgram(session.env.host, info);
   await insideProgram(session, program, () => runEventBody(program, new BodyHost(session, host)));

@@ -3,16 +3,23 @@
  * triggers.
  */
 
-import type { ValueOrPromise } from '../../../../base/index.ts';
+import { chain, type ValueOrPromise, withFinally } from '../../../../base/index.ts';
 import type { Datum, MemoryTracker, TableInfo, TypedValue } from '../../../../engine/index.ts';
+import {
+  type CompiledProgram,
+  compiledProgram,
+  runFunction,
+  runTrigger,
+} from '../../../execution/program/compiled-program.ts';
 import type { SessionAccess } from '../../../schema/privilege/account-access.ts';
 import type { ProgramInfo } from '../../../statement/program-info.ts';
 import type { TriggeredRow } from '../../../statement/statement-context.ts';
 import type { ProgramRunner } from '../../state/runners.ts';
 import type { Session } from '../../state/session.ts';
 import type { StatementRun } from '../../state/statement-run.ts';
-import { callFunction, fireTriggers } from './inner-programs.ts';
+import { BodyHost, RefusingWriter } from './body-host.ts';
 import { type InnerRunner, runInside } from './inner-runner.ts';
+import { checkDepth, enterProgram } from './program-settings.ts';
 
 export class SessionPrograms implements ProgramRunner {
   readonly running: ProgramInfo[] = [];
@@ -28,8 +35,9 @@ export class SessionPrograms implements ProgramRunner {
     return runInside(this.#session, memory, body);
   }
 
-  callFunction(run: StatementRun, program: ProgramInfo, args: readonly TypedValue[]): ValueOrPromise<Datum> {
-    return callFunction(this.#session, run, program, args);
+  callFunction(run: StatementRun, info: ProgramInfo, args: readonly TypedValue[]): ValueOrPromise<Datum> {
+    const program = compiledProgram(this.#session.env.host, info);
+    return runProgram(this.#session, run, program, (host) => runFunction(program, host, args));
   }
 
   fireTriggers(
@@ -38,6 +46,41 @@ export class SessionPrograms implements ProgramRunner {
     table: TableInfo,
     row: TriggeredRow,
   ): ValueOrPromise<void> {
-    return fireTriggers(this.#session, run, triggers, table, row);
+    return triggers.reduce<ValueOrPromise<void>>((before, info) => {
+      const program = compiledProgram(this.#session.env.host, info, table);
+      return chain(before, () => runProgram(this.#session, run, program, (host) => runTrigger(program, host, row)));
+    }, undefined);
   }
+}
+
+/** Runs a program inside `outer`. The call stays synchronous unless the program waits. */
+function runProgram<T>(
+  session: Session,
+  outer: StatementRun,
+  program: CompiledProgram,
+  body: (host: BodyHost) => ValueOrPromise<T>,
+): ValueOrPromise<T> {
+  const { info } = program;
+  checkDepth(session, info);
+  const leave = enterProgram(session, program);
+  session.programs.running.push(info);
+  const { state, functions } = session;
+  const { lastInsertId, rowCount, foundRows } = state;
+  const { lastInsertIdChanges } = functions;
+  const leaveSavepoints = session.transaction.savepoints.enterScope();
+  const writer = new RefusingWriter(info.kind);
+  return withFinally(
+    () =>
+      runInside(session, outer, (inner) =>
+        body(new BodyHost(session, { inner, outer, writer, handled: () => undefined })),
+      ),
+    () => {
+      session.programs.running.pop();
+      leave();
+      leaveSavepoints();
+      // Restore the outer statement's LAST_INSERT_ID(), ROW_COUNT() and FOUND_ROWS().
+      Object.assign(state, { lastInsertId, rowCount, foundRows });
+      session.functions.lastInsertIdChanges = lastInsertIdChanges;
+    },
+  );
 }
