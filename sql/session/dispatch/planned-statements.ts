@@ -42,25 +42,18 @@ type TextOrigin = 'client' | 'server';
 export class PlannedStatements {
   readonly #session: Session;
   readonly #runner: PlanRunner;
-  readonly #runParsed: RunParsed;
   /** The number of times that the current command was replanned after a schema change. */
   #replans = 0;
 
-  constructor(session: Session, runParsed: RunParsed) {
+  constructor(session: Session) {
     this.#session = session;
     this.#runner = session.planRunner;
-    this.#runParsed = runParsed;
   }
 
   /** Starts a new client command, or the next statement of a procedure. */
   begin(): void {
     this.#replans = 0;
     this.#runner.begin();
-  }
-
-  /** Runs a single query or DML statement through the plan cache. Any other text is parsed. */
-  runText(text: Buffer, writer: ResultWriter): ValueOrPromise<void> {
-    return this.runCached(text, { writer, more: false }, this.#runParsed, 'client');
   }
 
   /** Like `runText`, for one of several statements or a query behind SHOW. `runParsed` runs what cannot use the cache. */

@@ -77,7 +77,7 @@ export class StatementDispatcher implements StatementRunner {
 
   constructor(session: Session) {
     this.#session = session;
-    this.#planned = new PlannedStatements(session, (text, writer) => this.#parseAndRun(text, writer));
+    this.#planned = new PlannedStatements(session);
   }
 
   begin(): void {
@@ -86,10 +86,11 @@ export class StatementDispatcher implements StatementRunner {
 
   /** COM_QUERY. */
   runQuery(text: Buffer, writer: ResultWriter): ValueOrPromise<void> {
-    return this.#planned.runText(text, writer);
+    // A single query or DML statement runs through the plan cache. Any other text is parsed.
+    return this.#planned.runCached(text, { writer, more: false }, this.#parseAndRun, 'client');
   }
 
-  #parseAndRun(sent: Buffer, writer: ResultWriter): ValueOrPromise<void> {
+  readonly #parseAndRun = (sent: Buffer, writer: ResultWriter): ValueOrPromise<void> => {
     const text = isInSystemDump(this.#session) ? withoutAriaOptions(sent) : sent;
     if (!this.acceptsMultipleStatements) {
       return this.#runParsed(parseMeasured(text, this.#textOptions()), text, { writer, more: false });
@@ -97,7 +98,7 @@ export class StatementDispatcher implements StatementRunner {
     const statements = new StatementText(text);
     const first = this.#runNext(statements, 0, text, writer);
     return first.next < text.length ? this.#runOthers(first, statements, text, writer) : first.done;
-  }
+  };
 
   #textOptions(): ParseOptions {
     return textOptions(this.#session.plans.parsing);
