@@ -9,6 +9,7 @@ import {
   MAINTENANCE_COLUMNS,
   type MaintenanceMessage,
   qualifiedName,
+  storedTable,
   TABLE_ERRORS,
   wrongPartitions,
 } from './maintenance-rows.ts';
@@ -61,10 +62,6 @@ export async function analyzeTable(session: Session, name: TableName): Promise<r
 
 function isVirtual({ planner, state }: Session, { schema, name }: TableName): boolean {
   return planner.schema().virtualTable(schema?.name ?? state.database ?? '', name.name) !== undefined;
-}
-
-function storedTable(session: Session, { schema, name }: TableName): TableInfo {
-  return session.planner.storedTable(schema?.name ?? session.state.database ?? '', name.name);
 }
 
 /* ------------------------------------------------------------------ histograms */

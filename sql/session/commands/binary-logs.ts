@@ -19,6 +19,7 @@ import { restarted } from '../../schema/catalog/side-logs.ts';
 import { BINLOG_HISTORY_LOST, BINLOG_IS_HELD_UP, type BinaryLog, type LogStatus } from '../../statement/binary-log.ts';
 import type { Answer, Session } from '../state/session.ts';
 import { forgetAppliedGtids } from './replica.ts';
+import { addWarning } from './rows.ts';
 
 const LARGEST_FILE_NUMBER = 2_000_000_000;
 const RESTART_POLLS = 50;
@@ -40,8 +41,7 @@ export async function purgeBinaryLogs(
     await binlog.purge({ beforeMs: Number(value ?? 0) * 1000 });
     const [active, ...others] = await binlog.files();
     if (active !== undefined && others.length === 0) {
-      const { errno, message } = sqlErrors.warnPurgeLogIsActive(`./${active.name}`);
-      session.state.warn({ level: 'Warning', errno, message });
+      addWarning(session, sqlErrors.warnPurgeLogIsActive(`./${active.name}`));
     }
   }
   session.ok(answer);
@@ -79,10 +79,7 @@ export async function resetBinaryLogs(session: Session, target: string): Promise
     if (settings !== undefined) transaction.put(binlogSettingsKey, encodeBinlogRecord(settings));
   });
   storage.notices?.publish('settings');
-  await untilRestarted(session, binlog).catch((error: unknown) => {
-    const { errno, message } = requireHeldUp(error);
-    session.state.warn({ level: 'Warning', errno, message });
-  });
+  await untilRestarted(session, binlog).catch((error: unknown) => addWarning(session, requireHeldUp(error)));
 }
 
 /** Waits for the new binlog, so that later readers use it. A stopped node polls for the reset every few seconds. */

@@ -17,6 +17,7 @@ import { MAX_BINDING_BYTES } from '../plan-bindings/limits.ts';
 import { bindingDigest, type PlanBinding } from '../plan-bindings/plan-binding.ts';
 import { countParameters } from '../plan-cache/prepared-texts.ts';
 import type { Answer, Session } from '../state/session.ts';
+import { addWarning } from './rows.ts';
 import { answerShown } from './show/shown-rows.ts';
 
 type Scope = BindingStatement['scope'];
@@ -39,10 +40,7 @@ export async function runBinding(session: Session, statement: BindingStatement, 
     const isEnabled = action === 'enable';
     return binding.isEnabled === isEnabled ? binding : { ...binding, isEnabled, updatedMs: env.clock.nowMs() };
   });
-  if (!isFound) {
-    const { errno, message } = sqlErrors.noSuchBinding(scope);
-    state.warn({ level: 'Warning', errno, message });
-  }
+  if (!isFound) addWarning(session, sqlErrors.noSuchBinding(scope));
   session.ok(answer);
 }
 

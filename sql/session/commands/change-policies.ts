@@ -17,7 +17,7 @@ import {
 import { policiesOf } from '../../schema/placement/placed-table.ts';
 import { meaningOf } from '../../schema/placement/policy-rules.ts';
 import type { Answer, Session } from '../state/session.ts';
-import { answerRows, textColumn } from './rows.ts';
+import { addNote, answerRows, textColumn } from './rows.ts';
 
 const MAX_NAME = 64;
 const MAX_TEXT = 16_777_215;
@@ -57,13 +57,13 @@ async function change(
   if (action === 'create' && !(known !== undefined && orReplace)) {
     if (known !== undefined) {
       if (!isConditional) throw sqlErrors.placementPolicyExists(known.name);
-      return note(session, sqlErrors.placementPolicyExists(known.name));
+      return void addNote(session, sqlErrors.placementPolicyExists(known.name));
     }
     if (name === '' || name.length > MAX_NAME) throw sqlErrors.tooLongIdent(name);
     putPolicy(schema, { id: await newPolicyId(schema), name, settings });
     return undefined;
   }
-  if (known === undefined && isConditional) return note(session, sqlErrors.placementPolicyNotExists(name));
+  if (known === undefined && isConditional) return void addNote(session, sqlErrors.placementPolicyNotExists(name));
   const policy = policyNamed(policies, name);
   if (action === 'drop') {
     if (isUsed(schema, policy.name)) throw sqlErrors.placementPolicyInUse(policy.name);
@@ -73,11 +73,6 @@ async function change(
   const changed = { ...policy, settings };
   putPolicy(schema, changed);
   return await updateRules(catalog, schema, new Map(policies).set(name.toLowerCase(), changed), name);
-}
-
-function note({ state }: Session, { errno, message }: { readonly errno: number; readonly message: string }): undefined {
-  state.warn({ level: 'Note', errno, message });
-  return undefined;
 }
 
 function tablesWith(schema: SchemaEdit, policy: string): readonly TableInfo[] {

@@ -10,7 +10,6 @@ import {
   type Datum,
   type EvaluationContext,
   functionTraits,
-  type SqlError,
   sqlErrors,
   type TableInfo,
 } from '../../../engine/index.ts';
@@ -41,6 +40,7 @@ import type { Answer, Session } from '../state/session.ts';
 import type { HiddenTable } from '../state/statement-planner.ts';
 import { StatementRun } from '../state/statement-run.ts';
 import { type Load, withImportOptions } from './import-options.ts';
+import { addWarning } from './rows.ts';
 
 const ROWS_PER_BATCH = 256;
 /** The batch size if the SET clause has functions that wait, because each wait restarts its batch. */
@@ -127,7 +127,7 @@ async function loadParquet(session: Session, statement: Load, destination: Desti
     const loader = new Loader(session, { ...statement, columns, charset: 'utf8mb4' }, destination);
     await source.convertFor(loader.targetTypes, session.state.timeZone);
     await loader.load(source);
-    for (const { errno, message } of source.warnings) session.state.warn({ level: 'Warning', errno, message });
+    for (const warning of source.warnings) addWarning(session, warning);
   } finally {
     await file.close();
   }
@@ -270,7 +270,7 @@ class Loader {
   textFormat(): DelimitedFormat {
     const fields = fileFormat(this.#statement.fields, this.#session.state.sqlMode);
     const format = delimitedFormat(fields, this.#text.charset.name);
-    if (hasNonAsciiSeparator(format)) this.#warn(sqlErrors.nonAsciiSeparators());
+    if (hasNonAsciiSeparator(format)) addWarning(this.#session, sqlErrors.nonAsciiSeparators());
     return format;
   }
 
@@ -278,10 +278,6 @@ class Loader {
     const statement = this.#statement;
     if (statement.format === 'xml') return xmlReader(statement, this.#targets, this.#text.charset);
     return readerOf(format, this.#targets, statement.ignoreLines);
-  }
-
-  #warn({ errno, message }: SqlError): void {
-    this.#session.state.warn({ level: 'Warning', errno, message });
   }
 
   /** Reports a line that has more fields than expected. */

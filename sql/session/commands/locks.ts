@@ -1,6 +1,5 @@
 /** LOCK TABLES, UNLOCK TABLES, LOCK INSTANCE FOR BACKUP, and the forms of FLUSH TABLES that take locks. */
 
-import type { ValueOrPromise } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { FlushStatement, LockControl, LockTables } from '../../../parser/index.ts';
 import type { Answer, Session } from '../state/session.ts';
@@ -8,7 +7,7 @@ import type { Commands } from './command.ts';
 
 export const LOCK_COMMANDS = {
   'lock-tables': runLockTables,
-  'unlock-tables': (session, _, answer) => runUnlockTables(session, answer),
+  'unlock-tables': (session, _, answer) => (session.locks.isEmpty ? session.ok(answer) : unlockTables(session, answer)),
   'lock-instance': runLockInstance,
   'unlock-instance': runLockInstance,
 } satisfies Commands;
@@ -21,11 +20,6 @@ async function runLockTables(session: Session, { tables }: LockTables, answer: A
 /**
  * UNLOCK TABLES commits only if LOCK TABLES is in effect, because dump tools send it inside their snapshot transaction.
  */
-function runUnlockTables(session: Session, answer: Answer): ValueOrPromise<void> {
-  const { locks } = session;
-  return locks.isEmpty ? session.ok(answer) : unlockTables(session, answer);
-}
-
 async function unlockTables(session: Session, answer: Answer): Promise<void> {
   const { locks, transaction } = session;
   if (locks.hasTables) {

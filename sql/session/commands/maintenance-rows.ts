@@ -1,6 +1,6 @@
 /** The result set of table maintenance statements, which has status messages for each table. */
 
-import { sqlErrors } from '../../../engine/index.ts';
+import { sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type { PartitionNames, TableName } from '../../../parser/index.ts';
 import { databaseAt } from '../../statement/default-database.ts';
 import type { ResultColumn } from '../../statement/result.ts';
@@ -39,3 +39,8 @@ export const OPERATION_FAILED: MaintenanceMessage = ['status', 'Operation failed
 
 /** The errors for a missing database, a missing table and a view. */
 export const TABLE_ERRORS: ReadonlySet<number> = new Set([1049, 1146, 1347]);
+
+/** Throws 1049, 1146, 1347. */
+export function storedTable({ planner, state }: Session, { schema, name }: TableName): TableInfo {
+  return planner.storedTable(schema?.name ?? state.database ?? '', name.name);
+}

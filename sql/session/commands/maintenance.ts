@@ -32,7 +32,7 @@ import {
   wrongPartitions,
 } from './maintenance-rows.ts';
 import { optimizeTable } from './optimize-table.ts';
-import { answerRows } from './rows.ts';
+import { addWarning, answerRows } from './rows.ts';
 import { checksumTables, checkTable } from './table-checks.ts';
 
 export const MAINTENANCE_COMMANDS = {
@@ -99,8 +99,7 @@ async function runFlush(session: Session, statement: FlushStatement, answer: Ans
  * startup.
  */
 function runReloadTls(session: Session, answer: Answer): void {
-  const { errno, message } = sqlErrors.notSupportedYet('reloading certificates without a restart');
-  session.state.warn({ level: 'Warning', errno, message });
+  addWarning(session, sqlErrors.notSupportedYet('reloading certificates without a restart'));
   session.ok(answer);
 }
 

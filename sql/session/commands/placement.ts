@@ -1,7 +1,8 @@
-/** ADMIN WHY REGION n and ADMIN WHY STORE n, which explain PD's scheduling decisions. */
+/** Requests to PD, including ADMIN WHY REGION n and ADMIN WHY STORE n, which explain PD's scheduling decisions. */
 
 import { sqlErrors } from '../../../engine/index.ts';
 import type { AdminAnswer, AdminQuestion } from '../../../pd/index.ts';
+import type { ClusterView } from '../../../tikv-lite/index.ts';
 import { sqlErrorOfPd } from '../cluster/pd-errors.ts';
 import type { Answer, Session } from '../state/session.ts';
 import { answerRows, textColumn } from './rows.ts';
@@ -9,20 +10,22 @@ import { answerRows, textColumn } from './rows.ts';
 const TEXT_LENGTH = 1024;
 const REASON_COLUMNS = [textColumn('ABOUT', 64), textColumn('VERDICT', 64), textColumn('REASON', TEXT_LENGTH)];
 
-/**
- * Sends a request to PD. Throws error 1235 if the storage has no regions, 9001 if PD is unreachable, and 1105 if PD
- * rejects the request.
- */
-export async function requestFromPd<Question extends AdminQuestion>(
-  { server }: Session,
-  question: Question,
-): Promise<AdminAnswer<Question['kind']>> {
-  if (server.cluster === undefined) throw sqlErrors.notSupportedYet('regions on this storage');
+/** Throws error 1235 if the storage has no regions, 9001 if PD is unreachable, and 1105 if PD refuses. */
+export async function askCluster<T>(session: Session, ask: (cluster: ClusterView) => Promise<T>): Promise<T> {
+  const { cluster } = session.server;
+  if (cluster === undefined) throw sqlErrors.notSupportedYet('regions on this storage');
   try {
-    return await server.cluster.ask(question);
+    return await ask(cluster);
   } catch (error) {
     throw sqlErrorOfPd(error);
   }
+}
+
+export function requestFromPd<Question extends AdminQuestion>(
+  session: Session,
+  question: Question,
+): Promise<AdminAnswer<Question['kind']>> {
+  return askCluster(session, (cluster) => cluster.ask(question));
 }
 
 export async function explainSchedule(

@@ -2,18 +2,18 @@
 
 import { type Expression, queryOf, type SetStatement, type Statement } from '../../../parser/index.ts';
 
-/** Returns whether the statement keeps the column and parameter metadata of the plan made at PREPARE. */
-function isPlannedAtPrepare({ kind }: Statement): boolean {
-  return kind === 'query' || kind === 'insert' || kind === 'update' || kind === 'delete';
-}
-
 /**
  * Returns a statement whose planning resolves the tables, columns and functions of `statement`, or undefined if nothing
  * needs validation.
  */
 export function validationTarget(statement: Statement): Statement | undefined {
-  if (isPlannedAtPrepare(statement)) return statement;
   switch (statement.kind) {
+    // These statements keep the column and parameter metadata of the plan made at PREPARE.
+    case 'query':
+    case 'insert':
+    case 'update':
+    case 'delete':
+      return statement;
     case 'explain':
       return statement.target.kind === 'statement' ? validationTarget(statement.target.statement) : undefined;
     case 'create-table':

@@ -4,12 +4,12 @@
  */
 
 import { pause } from '../../../base/index.ts';
-import { GtidSet, type SqlError, sqlErrors } from '../../../engine/index.ts';
+import { GtidSet, sqlErrors } from '../../../engine/index.ts';
 import type { ReplicationCommand, ReplicationOption, ReplicationStatement } from '../../../parser/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
 import { CHANNEL_FORMAT } from '../../schema/catalog/binlog-records.ts';
 import { hasReplicatedJob } from '../../schema/catalog/job-list.ts';
-import { decodeRecord, encodeRecord } from '../../schema/catalog/json-records.ts';
+import { encodeRecord, readRecord } from '../../schema/catalog/json-records.ts';
 import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
 import { scanAll } from '../../schema/catalog/range-scans.ts';
 import { movedTo } from '../../schema/catalog/replica-progress.ts';
@@ -29,6 +29,7 @@ import { DEFAULT_SOURCE, withOptions } from '../replication/channels/source-sett
 import { MAX_CHANNEL_NAME_CHARACTERS, MAX_CHANNELS } from '../replication/limits.ts';
 import type { Answer, Session } from '../state/session.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
+import { addNote } from './rows.ts';
 import { defaultAssignment } from './set-variable.ts';
 
 type Command<Action> = ReplicationCommand & { readonly action: Action };
@@ -53,10 +54,6 @@ export async function controlReplica(session: Session, statement: ReplicationSta
   else await reset(session, command, selected);
   await channels?.refresh();
   session.ok(answer);
-}
-
-function note(session: Session, { errno, message }: SqlError): void {
-  session.state.warn({ level: 'Note', errno, message });
 }
 
 function optionValue(options: readonly ReplicationOption[], name: string): ReplicationOption['value'] | undefined {
@@ -128,8 +125,7 @@ async function newChannel(name: string, transaction: Transaction): Promise<Store
 }
 
 async function globalFilter(transaction: Transaction): Promise<FilterRules> {
-  const stored = await transaction.get(globalFilterKey);
-  return stored === undefined ? {} : decodeRecord<FilterRules>(stored);
+  return (await readRecord<FilterRules>(transaction, globalFilterKey)) ?? {};
 }
 
 /** Without FOR CHANNEL, the rules apply to all channels, including later ones. */
@@ -183,7 +179,7 @@ async function start(session: Session, command: Command<'start'>, all: readonly 
   const unlogged = unloggedGtids(session);
   await editEach(storage, selected, ({ channel, progress }, transaction) => {
     const [receiver, applier] = [command.receiver && !channel.receives, command.applier && !channel.applies];
-    if (!receiver && !applier) return void note(session, sqlErrors.replicaChannelWasRunning(channel.name));
+    if (!receiver && !applier) return void addNote(session, sqlErrors.replicaChannelWasRunning(channel.name));
     const started = {
       ...channel,
       ...(receiver && { receives: true, receiverError: undefined }),
@@ -221,10 +217,10 @@ function untilOf(options: readonly ReplicationOption[]): UntilCondition | undefi
 /** Once it returns, a stopped applier commits nothing more: it is fenced, and a DDL job that it began has ended. */
 async function stop(session: Session, command: Command<'stop'>, selected: readonly StoredChannel[]): Promise<void> {
   const { storage, env } = session.server;
-  if (selected.length === 0) note(session, sqlErrors.slaveChannelWasNotRunning(''));
+  if (selected.length === 0) addNote(session, sqlErrors.slaveChannelWasNotRunning(''));
   await editEach(storage, selected, ({ channel, progress }, transaction) => {
     const [receiver, applier] = [command.receiver && channel.receives, command.applier && channel.applies];
-    if (!receiver && !applier) return void note(session, sqlErrors.slaveChannelWasNotRunning(channel.name));
+    if (!receiver && !applier) return void addNote(session, sqlErrors.slaveChannelWasNotRunning(channel.name));
     const stopped = { ...channel, receives: channel.receives && !receiver, applies: channel.applies && !applier };
     // If only the receiver stops, the applier goes on with what was received.
     return stopped.applies ? { channel: stopped, progress } : fenced({ channel: stopped, progress }, transaction);

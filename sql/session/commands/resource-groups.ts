@@ -21,7 +21,7 @@ import {
 } from '../resource-groups/resource-group.ts';
 import type { Answer, Session } from '../state/session.ts';
 import type { Commands } from './command.ts';
-import { answerRows, resultColumn, textColumn } from './rows.ts';
+import { addNote, answerRows, resultColumn, textColumn } from './rows.ts';
 
 export const RESOURCE_GROUP_COMMANDS = {
   'resource-group': runResourceGroup,
@@ -45,7 +45,7 @@ async function runResourceGroup(
         : withOptions(group ?? newGroup(name), options, env.host.machineProcessors ?? env.host.processors);
     const error = group === undefined ? sqlErrors.resourceGroupNotExists(name) : sqlErrors.resourceGroupExists(name);
     if (!conditional) throw error;
-    session.state.warn({ level: 'Note', errno: error.errno, message: error.message });
+    addNote(session, error);
     return group;
   });
   resources.groupsChanged();

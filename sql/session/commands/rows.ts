@@ -1,4 +1,4 @@
-/** Builds small result sets for statements that have no plan. */
+/** Builds small result sets and warnings for statements that have no plan. */
 
 import {
   type Batch,
@@ -7,6 +7,7 @@ import {
   fieldTypes,
   findCharset,
   findCollation,
+  type SqlError,
 } from '../../../engine/index.ts';
 import type { ResultColumn } from '../../statement/result.ts';
 import type { Answer, Session } from '../state/session.ts';
@@ -48,4 +49,12 @@ export function answerRows(
   if (rows.length > 0) void writer.rows(batchOf(columns, rows));
   session.state.rowCount = -1;
   writer.end(warnings, more);
+}
+
+export function addWarning({ state }: Session, { errno, message }: Pick<SqlError, 'errno' | 'message'>): void {
+  state.warn({ level: 'Warning', errno, message });
+}
+
+export function addNote({ state }: Session, { errno, message }: Pick<SqlError, 'errno' | 'message'>): void {
+  state.warn({ level: 'Note', errno, message });
 }

@@ -31,7 +31,10 @@ export async function selectIntoFile(
 ): Promise<void> {
   // Privileges are checked first, so that an unauthorized user cannot probe for files.
   session.access.check(session.planner.needsOf(query, session.state.database));
-  const output = into.kind === 'parquet' ? await parquetOutput(session) : asText(textOf(session, into));
+  const output =
+    into.kind === 'parquet'
+      ? await parquetOutput(session)
+      : asText(into.kind === 'outfile' ? outfileText(session, into) : dumpText);
   const files = requireFiles(session.server);
   const writer = new FileWriter(files, await files.placeFor(into.file), output);
   try {
@@ -41,13 +44,6 @@ export async function selectIntoFile(
     await writer.close();
   }
   session.ok(answer, writer.rowCount);
-}
-
-function textOf(
-  session: Session,
-  into: Exclude<IntoFile, { readonly kind: 'parquet' }>,
-): (columns: readonly ResultColumn[]) => BatchText {
-  return into.kind === 'outfile' ? outfileText(session, into) : dumpText;
 }
 
 function asText(lines: (columns: readonly ResultColumn[]) => BatchText): MakeOutput {

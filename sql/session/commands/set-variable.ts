@@ -32,6 +32,7 @@ import { isTtlVariable, TTL_WINDOW_END, TTL_WINDOW_START, windowBoundValue } fro
 import { typedVariable } from '../variables/typed-variable.ts';
 import { findVariable, type VariableDefinition } from '../variables/variable-definition.ts';
 import { convertForVariable } from '../variables/variable-values.ts';
+import { addWarning } from './rows.ts';
 import { checkSecuritySetting } from './security-settings.ts';
 
 /** Variables that have a session value which clients cannot set (error 1621). */
@@ -122,7 +123,7 @@ function convert(
     return switched(session, scope, definition, given.value);
   if (name === 'sql_mode') {
     const mode = sqlModeValue(given.value);
-    for (const { errno, message } of sqlModeWarnings(mode)) session.state.warn({ level: 'Warning', errno, message });
+    for (const warning of sqlModeWarnings(mode)) addWarning(session, warning);
     return mode;
   }
   if (name === 'tidb_snapshot' && given.value !== null && given.type.class !== 'string')

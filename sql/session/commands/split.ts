@@ -18,8 +18,9 @@ import type { Expression, SplitStatement } from '../../../parser/index.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import type { Answer, Session } from '../state/session.ts';
 import { StatementEvaluation } from '../state/statement-evaluation.ts';
+import { askCluster } from './placement.ts';
 import { answerRows, resultColumn } from './rows.ts';
-import { askCluster, indexOf, tableOf } from './show/show-regions.ts';
+import { indexOf, tableOf } from './show/show-regions.ts';
 
 const MAX_REGIONS = 1000;
 /** The minimum number of integer keys per region. */

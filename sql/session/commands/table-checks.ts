@@ -25,22 +25,16 @@ import {
 } from '../../schema/table/check-indexes.ts';
 import { RecordChecksum } from '../../schema/table/record-checksum.ts';
 import type { Answer, Session } from '../state/session.ts';
-import { qualifiedName, TABLE_ERRORS } from './maintenance-rows.ts';
+import { type MaintenanceMessage, qualifiedName, storedTable, TABLE_ERRORS } from './maintenance-rows.ts';
 import { answerRows, resultColumn, textColumn } from './rows.ts';
 
 /** TIMESTAMP values are read as they are stored. */
-
-/** Throws 1049, 1146, 1347. */
-function storedTable({ planner, state }: Session, { schema, name }: TableName): TableInfo {
-  return planner.storedTable(schema?.name ?? state.database ?? '', name.name);
-}
-
 function hostOf(session: Session, reader: Reader): CheckHost {
   return { reader, zone: UTC, yieldPoint: new Task(session.env, session).yieldPoint() };
 }
 
 /** Runs `work` on a snapshot of committed data, which is protected from garbage collection until it finishes. */
-async function atOneTime<T>(session: Session, work: (host: CheckHost) => Promise<T>): Promise<T> {
+async function withSnapshot<T>(session: Session, work: (host: CheckHost) => Promise<T>): Promise<T> {
   const { storage } = session.server;
   const snapshot = storage.snapshot(session.transaction.mode.past?.ts ?? (await storage.currentTs()));
   const release = snapshot.hold();
@@ -53,14 +47,12 @@ async function atOneTime<T>(session: Session, work: (host: CheckHost) => Promise
 
 /* ------------------------------------------------------------------ CHECK TABLE */
 
-type Message = readonly [type: string, text: string];
-
 /** Checks one table and returns its result messages. Errors that abort the statement are thrown. */
-export async function checkTable(session: Session, name: TableName): Promise<readonly Message[]> {
+export async function checkTable(session: Session, name: TableName): Promise<readonly MaintenanceMessage[]> {
   const table = storedTable(session, name);
   let check: TableCheck;
   try {
-    check = await atOneTime(session, (host) => checkIndexes(host, table));
+    check = await withSnapshot(session, (host) => checkIndexes(host, table));
   } catch (error) {
     if (error instanceof SqlError || !(error instanceof RangeError || error instanceof TypeError)) throw error;
     return [
@@ -70,7 +62,7 @@ export async function checkTable(session: Session, name: TableName): Promise<rea
   }
   const faulty = check.indexes.filter(({ faults }) => faults.length > 0);
   if (faulty.length === 0) return [['status', 'OK']];
-  return [...faulty.map((index): Message => ['Warning', faultText(check, index)]), ['error', 'Corrupt']];
+  return [...faulty.map((index): MaintenanceMessage => ['Warning', faultText(check, index)]), ['error', 'Corrupt']];
 }
 
 /** Describes an inconsistent index. A wrong entry count uses InnoDB's wording. */
@@ -84,7 +76,7 @@ function faultText({ rows }: TableCheck, { index, entries, faults }: IndexCheck)
 export async function adminCheck(session: Session, names: readonly TableName[], answer: Answer): Promise<void> {
   const tables = names.map((name) => storedTable(session, name));
   for (const table of tables) {
-    const { indexes } = await atOneTime(session, (host) => checkIndexes(host, table));
+    const { indexes } = await withSnapshot(session, (host) => checkIndexes(host, table));
     for (const { index, faults } of indexes) {
       const [fault] = faults;
       if (fault !== undefined) throw sqlErrors.dataInconsistent(table.name, index, fault);
@@ -155,7 +147,7 @@ export async function adminChecksum(session: Session, names: readonly TableName[
       pairs++;
       bytes += key.length + value.length;
     };
-    await atOneTime(session, async (host) => {
+    await withSnapshot(session, async (host) => {
       for (const range of tableRanges(table)) await eachPair(host, range, add);
     });
     rows.push([name.schema?.name ?? session.state.database, table.name, checksum, pairs, bytes]);

@@ -19,6 +19,7 @@ import type { IsolationLevel, TransactionCharacteristics } from '../state/transa
 import { readOnlyServerError } from '../variables/read-only.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
 import type { Commands } from './command.ts';
+import { addWarning } from './rows.ts';
 import { assignSystemVariable, reportIgnoredSetting } from './set-variable.ts';
 
 export const TRANSACTION_COMMANDS = {
@@ -111,8 +112,8 @@ function endTransaction(session: Session, statement: EndTransaction, answer: Ans
   return isPromise(done) ? done.then(finish) : finish();
 }
 
-function warnOfIncompleteRollback({ transaction, state }: Session): void {
-  for (const { errno, message } of transaction.rollbackWarnings()) state.warn({ level: 'Warning', errno, message });
+function warnOfIncompleteRollback(session: Session): void {
+  for (const warning of session.transaction.rollbackWarnings()) addWarning(session, warning);
 }
 
 function afterEnd(

@@ -33,7 +33,7 @@ export async function runUnderGtid(
   }
   // A statement that changed no rows leaves the GTID for the next statement.
   if (transaction.inTransaction || (logged === 'rows' && transaction.committer.commits === commits)) return;
-  remember(session);
+  recordGtid(session);
   gtidNext.end();
 }
 
@@ -52,15 +52,15 @@ async function endUnderGtid(session: Session, statement: Statement, run: () => V
     await run();
     // A prepared XA transaction commits under the GTID with which it was prepared, and may log the current GTID itself.
     const hasCommitted = transaction.committer.commits > commits;
-    const isTold = hasCommitted && (!wasPrepared || hasExactLog(session));
-    if (isXa && statement.action === 'commit' && !isTold) await commitNothing(session);
-    if (ends && commitsHere) remember(session);
+    const isLogged = hasCommitted && (!wasPrepared || hasExactLog(session));
+    if (isXa && statement.action === 'commit' && !isLogged) await commitEmptyTransaction(session);
+    if (ends && commitsHere) recordGtid(session);
   } finally {
     if (ends) gtidNext.end();
   }
 }
 
-function remember({ gtidNext, server }: Session): void {
+function recordGtid({ gtidNext, server }: Session): void {
   const { owned } = gtidNext;
   if (owned === undefined) return;
   server.recentGtids.set(owned, true);
@@ -75,7 +75,7 @@ async function noteGtid(session: Session): Promise<void> {
   transaction.put(binlogNoteKey({ startTs: transaction.startTs, order: 0 }, note), encodeBinlogNote(note));
 }
 
-async function commitNothing(session: Session): Promise<void> {
+async function commitEmptyTransaction(session: Session): Promise<void> {
   if (session.gtidNext.owned === undefined || session.server.binlog === undefined) return;
   await session.transaction.start({ snapshot: false });
   await noteGtid(session);

@@ -6,6 +6,7 @@
  * A dump is recognized by its session: the current database is `mysql`, and foreign key and unique checks are off.
  */
 
+import { appendTo } from '../../../base/index.ts';
 import { SqlError, sqlErrors } from '../../../engine/index.ts';
 import {
   type Expression,
@@ -17,6 +18,7 @@ import {
 } from '../../../parser/index.ts';
 import { addGrant, levelOf } from '../../schema/privilege/grants.ts';
 import { DEFAULT_ROLE, type DumpedStatement, GRANT_TABLES } from '../commands/accounts/dumped-accounts.ts';
+import { addWarning } from '../commands/rows.ts';
 import { CapturingWriter } from '../state/capture.ts';
 import type { Answer, Session } from '../state/session.ts';
 import { runCommand } from './command-handlers.ts';
@@ -60,8 +62,7 @@ class DumpedTables {
 
   /** The mysql client shows warnings only on request, so they are logged too. */
   warn(what: string, reason: string): void {
-    const { errno, message } = sqlErrors.notLoadedFromDump(what, reason);
-    this.#session.state.warn({ level: 'Warning', errno, message });
+    addWarning(this.#session, sqlErrors.notLoadedFromDump(what, reason));
     this.#session.server.logger?.warn({ what, reason }, 'a part of a dump was not loaded; the rest continues');
   }
 
@@ -72,9 +73,7 @@ class DumpedTables {
     for (const statement of ready) {
       const lacking = statement.needs.find((need) => !this.#provided.has(need));
       if (lacking !== undefined) {
-        const others = this.#waiting.get(lacking) ?? [];
-        others.push(statement);
-        this.#waiting.set(lacking, others);
+        appendTo(this.#waiting, lacking, statement);
       } else if ((await this.#apply(statement)) && statement.provides !== undefined) {
         this.#provided.add(statement.provides);
         for (const waiting of this.#waiting.get(statement.provides) ?? []) ready.push(waiting);

@@ -6,6 +6,7 @@
 import { type Key, keyOf, prefixRange, type Ts } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { Reader, Storage } from '../../../tikv-lite/index.ts';
+import { decodeRecord, encodeRecord } from '../../schema/catalog/json-records.ts';
 import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
 import { scanAll } from '../../schema/catalog/range-scans.ts';
 import { MAX_GLOBAL_BINDINGS, MAX_SESSION_BINDINGS } from './limits.ts';
@@ -39,7 +40,7 @@ export class BindingStore {
 
   /** Reloads the global bindings if they have changed. */
   async refresh(): Promise<void> {
-    const version = textOf(await this.#storage.getLatest(VERSION_KEY));
+    const version = Buffer.from((await this.#storage.getLatest(VERSION_KEY)) ?? []).toString();
     if (version === this.#version) return;
     const ts = await this.#storage.currentTs();
     const bindings = await readBindings(this.#storage.snapshot(ts));
@@ -58,7 +59,7 @@ export class BindingStore {
       if (binding === bindings.get(digest)) return;
       const key = keyOf(RECORD_PREFIX + digest);
       if (binding === undefined) transaction.delete(key);
-      else transaction.put(key, Buffer.from(JSON.stringify({ format: FORMAT, binding })));
+      else transaction.put(key, encodeRecord({ format: FORMAT, binding }));
       transaction.put(VERSION_KEY, Buffer.from(String(transaction.startTs)));
     });
     this.#storage.notices?.publish('settings');
@@ -90,15 +91,11 @@ function edited(
   return binding;
 }
 
-function textOf(value: Uint8Array | undefined): string {
-  return value === undefined ? '' : Buffer.from(value).toString('utf8');
-}
-
 /** Records of a later format are skipped. They appear only while a cluster is being upgraded. */
 async function readBindings(reader: Pick<Reader, 'scan'>): Promise<Map<string, PlanBinding>> {
   const bindings = new Map<string, PlanBinding>();
   for (const { value } of await scanAll(reader, prefixRange(keyOf(RECORD_PREFIX)))) {
-    const { format, binding } = JSON.parse(textOf(value)) as { format: number; binding: PlanBinding };
+    const { format, binding } = decodeRecord<{ format: number; binding: PlanBinding }>(value);
     if (format === FORMAT) bindings.set(binding.digest, binding);
   }
 

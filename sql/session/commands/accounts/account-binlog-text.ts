@@ -3,6 +3,7 @@
  * depend on the session are resolved. Other statements are logged as they were sent.
  */
 
+import { appendTo } from '../../../../base/index.ts';
 import {
   type AccountName,
   type AlterUser,
@@ -19,7 +20,6 @@ import {
   type UserSpecification,
   withoutVersionedComments,
 } from '../../../../parser/index.ts';
-import { accountName } from '../../../schema/privilege/account-store.ts';
 import { type GrantLevel, levelOf, routineOf } from '../../../schema/privilege/grants.ts';
 import {
   ALL,
@@ -30,7 +30,7 @@ import {
   MYSQL_84_PRIVILEGES,
 } from '../../../schema/privilege/privilege-names.ts';
 import type { Session } from '../../state/session.ts';
-import { type AccountStatement, resolveAccount, specificationOf } from './account-names.ts';
+import { type AccountStatement, keyOfAccount, resolveAccount, specificationOf } from './account-names.ts';
 
 type HashOf = (given: UserSpecification) => string;
 
@@ -41,7 +41,7 @@ export function accountText(session: Session, statement: AccountStatement, sourc
     case 'alter-user':
       // MySQL has no syntax for both default roles and a password. A cleartext password must never be logged, so it
       // forces the rewrite.
-      if (statement.defaultRoles === undefined || statement.users.some(tellsPassword))
+      if (statement.defaultRoles === undefined || statement.users.some(hasCleartextPassword))
         return alterText(session, statement, hashOf);
       break;
     case 'set-password':
@@ -95,13 +95,12 @@ function grantOptionText({ privileges, grantOption }: GrantPrivileges): string {
   return names.some((name) => MYSQL_84_PRIVILEGES.has(name)) ? ' /*T! WITH GRANT OPTION */' : '';
 }
 
-function tellsPassword({ password, replace }: UserSpecification): boolean {
+function hasCleartextPassword({ password, replace }: UserSpecification): boolean {
   return password !== undefined || replace !== undefined;
 }
 
 function nameText(session: Session, name: AccountName): string {
-  const { user, host } = resolveAccount(session, name);
-  return `${quoteLoggedString(user)}@${quoteLoggedString(host)}`;
+  return quoteAccount(resolveAccount(session, name), quoteLoggedString);
 }
 
 function createText(
@@ -112,10 +111,7 @@ function createText(
   const specified = users.map(
     (user) => `${nameText(session, user.account)}${credentialsText(session, user, hashOf, true)}`,
   );
-  const roles = defaultRoles.map((role) => {
-    const { user, host } = resolveAccount(session, role);
-    return quoteAccount({ user, host });
-  });
+  const roles = defaultRoles.map((role) => quoteAccount(resolveAccount(session, role)));
   return [
     `CREATE USER ${ifNotExists ? 'IF NOT EXISTS ' : ''}${specified.join(',')}`,
     ...(roles.length === 0 ? [] : [`DEFAULT ROLE ${roles.join(',')}`]),
@@ -138,8 +134,7 @@ function passwordText(session: Session, statement: SetPassword, hashOf: HashOf):
 function credentialsText(session: Session, given: UserSpecification, hashOf: HashOf, isNew: boolean): string {
   const { plugin, password, authenticationString, randomPassword, retainCurrent, discardOld } = given;
   const hasSecret = password !== undefined || authenticationString !== undefined || randomPassword;
-  const { user, host } = resolveAccount(session, given.account);
-  const known = session.server.accounts.named(accountName(user, host))?.plugin;
+  const known = session.server.accounts.named(keyOfAccount(session, given.account))?.plugin;
   const name = plugin ?? (isNew ? undefined : known) ?? 'caching_sha2_password';
   return [
     isNew || hasSecret || plugin !== undefined ? ` IDENTIFIED WITH '${name}'` : '',
@@ -181,7 +176,7 @@ function grantText(session: Session, statement: GrantPrivileges): string {
     const given = name.toUpperCase();
     const upper = given === 'ALL' ? ALL : loggedPrivilege(given);
     const ofColumns = columns.map((column) => quoteIdentifier(column.name)).join(', ');
-    texts.set(upper, [...(texts.get(upper) ?? []), columns.length === 0 ? upper : `${upper} (${ofColumns})`]);
+    appendTo(texts, upper, columns.length === 0 ? upper : `${upper} (${ofColumns})`);
   }
   const names = new Set([...GLOBAL_PRIVILEGES.filter((name) => texts.has(name)), ...texts.keys()]);
   const accounts = to.map(({ account }) => nameText(session, account)).join(',');

@@ -17,7 +17,7 @@ import type {
   SetRole,
   UserSpecification,
 } from '../../../../parser/index.ts';
-import { splitAccountName } from '../../../schema/privilege/account-store.ts';
+import { accountName, splitAccountName } from '../../../schema/privilege/account-store.ts';
 import type { Session } from '../../state/session.ts';
 
 export type AccountStatement =
@@ -55,4 +55,9 @@ export function specificationOf({ account, password, replace, retainCurrent }: S
     discardOld: false,
     hasMoreFactors: false,
   };
+}
+
+export function keyOfAccount(session: Session, name: AccountName): string {
+  const { user, host } = resolveAccount(session, name);
+  return accountName(user, host);
 }

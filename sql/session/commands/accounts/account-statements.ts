@@ -8,7 +8,6 @@ import type {
   AccountName,
   AlterUser,
   CreateUser,
-  DropUser,
   GrantPrivileges,
   Privilege,
   RenameUser,
@@ -37,9 +36,10 @@ import { roleSettings } from '../../variables/role-settings.ts';
 import type { Commands } from '../command.ts';
 import { statementTextLogger } from '../logged-statements.ts';
 import { requireGroup } from '../resource-groups.ts';
+import { addNote, addWarning } from '../rows.ts';
 import { accountText } from './account-binlog-text.ts';
 import { reportIgnoredAccountClauses } from './account-compatibility.ts';
-import { type AccountStatement, resolveAccount, specificationOf } from './account-names.ts';
+import { type AccountStatement, keyOfAccount, resolveAccount, specificationOf } from './account-names.ts';
 import {
   changeTimeMs,
   skippedAuthentication,
@@ -88,9 +88,9 @@ async function runAccountStatement(
   const { serverLocks } = session.planner.catalog;
   const { complete, made } = withRandomPasswords(session, statement);
   const changes = await serverLocks.define(session.locks.patience, () => changeAccounts(session, complete, source));
-  const told = made.filter(({ account }) => changes.has(keyOfAccount(session, account)));
-  if (told.length === 0) session.ok(answer);
-  else answerPasswords(session, told, answer);
+  const reported = made.filter(({ account }) => changes.has(keyOfAccount(session, account)));
+  if (reported.length === 0) session.ok(answer);
+  else answerPasswords(session, reported, answer);
 }
 
 async function changeAccounts(
@@ -125,13 +125,30 @@ async function changeAccounts(
     case 'set-password':
       await setPassword(session, statement, changes);
       break;
-    default:
-      changeGrants(session, statement, changes);
+    case 'grant':
+      grantPrivileges(session, statement, changes);
+      break;
+    case 'revoke':
+      revokePrivileges(session, statement, changes);
+      break;
+    case 'grant-roles':
+      changeRoles(session, statement.to, statement.roles, statement.adminOption, true, changes);
+      break;
+    case 'revoke-roles':
+      changeRoles(session, statement.from, statement.roles, false, false, changes);
+      break;
+    case 'set-default-role':
+      setDefaultRoles(session, statement, changes);
+      break;
+    case 'grant-proxy':
+    case 'revoke-proxy':
+      addWarning(session, sqlErrors.notSupportedYet('proxy users; the statement has no effect'));
+      break;
   }
   const hashOf = (given: UserSpecification): string => authenticationOf(session, given, changes);
-  const tell = statementTextLogger(session, accountText(session, statement, source, hashOf));
-  if (changes.size > 0) await session.server.accounts.change([...changes], tell);
-  else if (tell !== undefined) await changeKeys(session.server.storage, [], tell);
+  const writeLog = statementTextLogger(session, accountText(session, statement, source, hashOf));
+  if (changes.size > 0) await session.server.accounts.change([...changes], writeLog);
+  else if (writeLog !== undefined) await changeKeys(session.server.storage, [], writeLog);
   const own = changes.get(session.login.account);
   const isRenewed = own?.expired === false && ownPassword(session, statement) !== undefined;
   if (session.login.limits !== undefined && isRenewed) session.login.limits.isExpired = false;
@@ -157,71 +174,38 @@ function namesTakenOrFreed(statement: AccountStatement): readonly (readonly [str
   }
 }
 
-function changeGrants(
-  session: Session,
-  statement: Exclude<
-    AccountStatement,
-    CreateUser | AlterUser | DropUser | RenameUser | RoleStatement | SetPassword | SetRole
-  >,
-  changes: Changes,
-): void {
-  switch (statement.kind) {
-    case 'grant':
-      grantPrivileges(session, statement, changes);
-      break;
-    case 'revoke':
-      revokePrivileges(session, statement, changes);
-      break;
-    case 'grant-roles':
-      changeRoles(session, statement.to, statement.roles, statement.adminOption, true, changes);
-      break;
-    case 'revoke-roles':
-      changeRoles(session, statement.from, statement.roles, false, false, changes);
-      break;
-    case 'set-default-role':
-      setDefaultRoles(session, statement, changes);
-      break;
-    case 'grant-proxy':
-    case 'revoke-proxy':
-      warn(session, sqlErrors.notSupportedYet('proxy users; the statement has no effect'));
-      break;
-  }
-}
-
 // ---- names ----------------------------------------------------------------------------------------------------------
 
-function keyOfAccount(session: Session, name: AccountName): string {
-  const { user, host } = resolveAccount(session, name);
-  return accountName(user, host);
-}
-
 /** Formats an account as error messages show it: 'user'@'host'. */
-function shown(session: Session, name: AccountName): string {
+function quotedName(session: Session, name: AccountName): string {
   const { user, host } = resolveAccount(session, name);
   return `'${user}'@'${host}'`;
 }
 
-function current(session: Session, changes: Changes, key: string): Account | undefined {
+function pendingAccount(session: Session, changes: Changes, key: string): Account | undefined {
   if (changes.has(key)) return changes.get(key);
   return session.server.accounts.get(...splitAccountName(key));
 }
 
-/** Throws error 1396 listing the offending accounts. With IF [NOT] EXISTS, adds a note for each instead. */
-function refuse(
+/**
+ * Returns the accounts that CREATE skips because they exist, or that another operation skips because they do not, and
+ * adds a note for each. Without IF [NOT] EXISTS, throws error 1396 listing them.
+ */
+function skippedAccounts(
   session: Session,
   names: readonly AccountName[],
   conditional: boolean,
   operation: string,
-  note: { readonly errno: number; readonly verb: string },
-): void {
-  if (names.length === 0) return;
-  if (!conditional) {
-    throw sqlErrors.cannotUser(operation, names.map((name) => shown(session, name)).join(','));
-  }
-  for (const name of names) {
-    const message = `Authorization ID ${shown(session, name)} ${note.verb}.`;
-    session.state.warn({ level: 'Note', errno: note.errno, message });
-  }
+  changes: Changes,
+): readonly AccountName[] {
+  const creates = operation.startsWith('CREATE');
+  const exists = (name: AccountName) => pendingAccount(session, changes, keyOfAccount(session, name)) !== undefined;
+  const skipped = names.filter((name) => exists(name) === creates);
+  const quoted = skipped.map((name) => quotedName(session, name));
+  if (skipped.length > 0 && !conditional) throw sqlErrors.cannotUser(operation, quoted.join(','));
+  const [errno, state] = creates ? [3163, 'already exists'] : [3162, 'does not exist'];
+  for (const name of quoted) addNote(session, { errno, message: `Authorization ID ${name} ${state}.` });
+  return skipped;
 }
 
 // ---- users ----------------------------------------------------------------------------------------------------------
@@ -246,10 +230,8 @@ function authenticationOf(session: Session, given: UserSpecification, changes: C
 }
 
 function createUsers(session: Session, statement: CreateUser, changes: Changes): void {
-  const existing = statement.users
-    .map(({ account }) => account)
-    .filter((name) => current(session, changes, keyOfAccount(session, name)) !== undefined);
-  refuse(session, existing, statement.ifNotExists, 'CREATE USER', { errno: 3163, verb: 'already exists' });
+  const names = statement.users.map(({ account }) => account);
+  const existing = skippedAccounts(session, names, statement.ifNotExists, 'CREATE USER', changes);
   for (const given of statement.users) {
     if (existing.includes(given.account)) continue;
     const { user, host } = resolveAccount(session, given.account);
@@ -262,13 +244,11 @@ function createUsers(session: Session, statement: CreateUser, changes: Changes):
 }
 
 async function alterUsers(session: Session, statement: AlterUser, changes: Changes): Promise<void> {
-  const missing = statement.users
-    .map(({ account }) => account)
-    .filter((name) => current(session, changes, keyOfAccount(session, name)) === undefined);
-  refuse(session, missing, statement.ifExists, 'ALTER USER', { errno: 3162, verb: 'does not exist' });
+  const names = statement.users.map(({ account }) => account);
+  skippedAccounts(session, names, statement.ifExists, 'ALTER USER', changes);
   for (const given of statement.users) {
     const key = keyOfAccount(session, given.account);
-    const account = current(session, changes, key);
+    const account = pendingAccount(session, changes, key);
     if (account === undefined) continue;
     const next = withOptions(await withNextPassword(session, account, given), statement.options, changeTimeMs(session));
     const changed = next.authentication === account.authentication ? next : withPasswordRemembered(session, next);
@@ -285,8 +265,7 @@ function dropAccounts(
   operation: string,
   changes: Changes,
 ): void {
-  const missing = names.filter((name) => current(session, changes, keyOfAccount(session, name)) === undefined);
-  refuse(session, missing, conditional, operation, { errno: 3162, verb: 'does not exist' });
+  const missing = skippedAccounts(session, names, conditional, operation, changes);
   for (const name of names) if (!missing.includes(name)) changes.set(keyOfAccount(session, name), undefined);
   forgetRoles(session, changes);
 }
@@ -296,7 +275,7 @@ function forgetRoles(session: Session, changes: Changes): void {
   const gone = new Set([...changes].filter(([, account]) => account === undefined).map(([key]) => key));
   for (const { user, host } of session.server.accounts.all()) {
     const key = accountName(user, host);
-    const account = current(session, changes, key);
+    const account = pendingAccount(session, changes, key);
     if (account?.roles.some(({ role }) => gone.has(role)) !== true) continue;
     const roles = account.roles.filter(({ role }) => !gone.has(role));
     changes.set(key, { ...account, roles, defaultRoles: account.defaultRoles.filter((role) => !gone.has(role)) });
@@ -305,12 +284,12 @@ function forgetRoles(session: Session, changes: Changes): void {
 
 function renameUsers(session: Session, statement: RenameUser, changes: Changes): void {
   for (const { from, to } of statement.renames) {
-    const account = current(session, changes, keyOfAccount(session, from));
+    const account = pendingAccount(session, changes, keyOfAccount(session, from));
     if ([from, to].some((name) => isRole(session, keyOfAccount(session, name)))) throw sqlErrors.renameRole();
     const target = resolveAccount(session, to);
     const key = accountName(target.user, target.host);
-    if (account === undefined || current(session, changes, key) !== undefined) {
-      throw sqlErrors.cannotUser('RENAME USER', shown(session, from));
+    if (account === undefined || pendingAccount(session, changes, key) !== undefined) {
+      throw sqlErrors.cannotUser('RENAME USER', quotedName(session, from));
     }
     changes.set(keyOfAccount(session, from), undefined);
     changes.set(key, { ...account, ...target });
@@ -325,7 +304,7 @@ function isRole(session: Session, key: string): boolean {
 async function setPassword(session: Session, statement: SetPassword, changes: Changes): Promise<void> {
   const given = specificationOf(statement);
   const key = keyOfAccount(session, given.account);
-  const account = current(session, changes, key);
+  const account = pendingAccount(session, changes, key);
   if (account === undefined) throw sqlErrors.passwordNoMatch();
   changes.set(key, withPasswordRemembered(session, await withNextPassword(session, account, given)));
 }
@@ -333,10 +312,7 @@ async function setPassword(session: Session, statement: SetPassword, changes: Ch
 // ---- roles ----------------------------------------------------------------------------------------------------------
 
 function createRoles(session: Session, statement: RoleStatement, changes: Changes): void {
-  const existing = statement.roles.filter(
-    (name) => current(session, changes, keyOfAccount(session, name)) !== undefined,
-  );
-  refuse(session, existing, statement.conditional, 'CREATE ROLE', { errno: 3163, verb: 'already exists' });
+  const existing = skippedAccounts(session, statement.roles, statement.conditional, 'CREATE ROLE', changes);
   for (const name of statement.roles) {
     if (existing.includes(name)) continue;
     const { user, host } = resolveAccount(session, name);
@@ -355,7 +331,7 @@ function changeRoles(
   const keys = knownRoles(session, roles, changes);
   for (const name of accounts) {
     const key = keyOfAccount(session, name);
-    const account = current(session, changes, key);
+    const account = pendingAccount(session, changes, key);
     if (account === undefined) throw sqlErrors.unknownAuthid(roleListText([key]));
     if (grants) refuseLoop(session, key, keys);
     const others = account.roles.filter(({ role }) => !keys.includes(role));
@@ -381,7 +357,7 @@ function knownRoles(
   missing: (account: string) => SqlError = sqlErrors.unknownAuthid,
 ): readonly string[] {
   const keys = roles.map((role) => keyOfAccount(session, role));
-  const unknown = keys.find((key) => current(session, changes, key) === undefined);
+  const unknown = keys.find((key) => pendingAccount(session, changes, key) === undefined);
   if (unknown !== undefined) throw missing(roleListText([unknown]));
   return keys;
 }
@@ -419,8 +395,8 @@ function selectedRoles(session: Session, account: Account, selection: SetDefault
 function setDefaultRoles(session: Session, statement: SetDefaultRole, changes: Changes): void {
   for (const name of statement.accounts) {
     const key = keyOfAccount(session, name);
-    const account = current(session, changes, key);
-    if (account === undefined) throw sqlErrors.cannotUser('SET DEFAULT ROLE', shown(session, name));
+    const account = pendingAccount(session, changes, key);
+    if (account === undefined) throw sqlErrors.cannotUser('SET DEFAULT ROLE', quotedName(session, name));
     changes.set(key, { ...account, defaultRoles: selectedRoles(session, account, statement.roles) });
   }
 }
@@ -433,7 +409,7 @@ function grantPrivileges(session: Session, statement: GrantPrivileges, changes: 
   checkObject(session, level, statement.privileges);
   for (const { account: name } of statement.to) {
     const key = keyOfAccount(session, name);
-    const account = current(session, changes, key);
+    const account = pendingAccount(session, changes, key);
     if (account === undefined) throw sqlErrors.cantCreateUserWithGrant();
     changes.set(key, {
       ...account,
@@ -473,11 +449,11 @@ function revokePrivileges(session: Session, statement: RevokePrivileges, changes
   if (level !== undefined) checkGrantable(level, statement.privileges);
   for (const name of statement.from) {
     const key = keyOfAccount(session, name);
-    const account = current(session, changes, key);
+    const account = pendingAccount(session, changes, key);
     if (account === undefined) {
       const { user, host } = resolveAccount(session, name);
       if (!statement.ignoreUnknownUser) throw sqlErrors.nonexistingGrant(user, host);
-      warn(session, sqlErrors.noSuchAuthid(user));
+      addWarning(session, sqlErrors.noSuchAuthid(user));
       continue;
     }
     const grants = level === undefined ? [] : removeGrant(account.grants, level, statement.privileges, listed);
@@ -487,7 +463,7 @@ function revokePrivileges(session: Session, statement: RevokePrivileges, changes
     }
     const error = noSuchGrant(account, level);
     if (!statement.ifExists) throw error;
-    warn(session, error);
+    addWarning(session, error);
   }
 }
 
@@ -496,8 +472,4 @@ function noSuchGrant({ user, host }: Account, level: GrantLevel | undefined): Sq
   const routine = routineOf(level.object);
   if (routine !== undefined) return sqlErrors.nonexistingRoutineGrant(user, host, routine.name);
   return sqlErrors.nonexistingTableGrant(user, host, level.object);
-}
-
-function warn(session: Session, { errno, message }: SqlError): void {
-  session.state.warn({ level: 'Warning', errno, message });
 }

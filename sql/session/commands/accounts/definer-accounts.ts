@@ -10,6 +10,7 @@ import type { CatalogSnapshot } from '../../../schema/catalog/catalog-snapshot.t
 import { accountName } from '../../../schema/privilege/account-store.ts';
 import type { ProgramKind } from '../../../statement/program-info.ts';
 import type { Session } from '../../state/session.ts';
+import { addNote, addWarning } from '../rows.ts';
 
 const ALLOW_ORPHANS = ['ALLOW_NONEXISTENT_DEFINER', 'SET_USER_ID', 'SUPER'];
 
@@ -41,8 +42,7 @@ export function checkDefinerUse(
   if (object === undefined) return;
   const shown = `'${user}'@'${host}'`;
   if (!session.access.holdsGlobally(...ALLOW_ORPHANS)) throw sqlErrors.accountIsDefiner(operation, shown, object);
-  const { errno, message } = sqlErrors.referencedAsDefiner(shown, object);
-  session.state.warn({ level: 'Warning', errno, message });
+  addWarning(session, sqlErrors.referencedAsDefiner(shown, object));
 }
 
 /**
@@ -52,6 +52,5 @@ export function checkDefinerUse(
 export function noteMissingDefiner(session: Session, { definer }: AlterProgram | CreateProgram | CreateView): void {
   if (definer?.kind !== 'account' || !session.access.holdsGlobally(...ALLOW_ORPHANS)) return;
   if (session.server.accounts.get(definer.user, definer.host) !== undefined) return;
-  const { errno, message } = sqlErrors.noSuchDefiner(definer.user, definer.host);
-  session.state.warn({ level: 'Note', errno, message });
+  addNote(session, sqlErrors.noSuchDefiner(definer.user, definer.host));
 }

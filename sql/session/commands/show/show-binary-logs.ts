@@ -8,7 +8,7 @@ import type { ShowLimit, ShowTarget } from '../../../../parser/index.ts';
 import type { BinaryLog } from '../../../statement/binary-log.ts';
 import type { ResultColumn } from '../../../statement/result.ts';
 import type { Answer, Session } from '../../state/session.ts';
-import { answerRows, batchOf, resultColumn, textColumn } from '../rows.ts';
+import { addWarning, answerRows, batchOf, resultColumn, textColumn } from '../rows.ts';
 import { showReplicaStatus } from './show-replica-status.ts';
 
 const ROWS_PER_BATCH = 256;
@@ -65,7 +65,8 @@ export function showBinaryLogs(session: Session, what: ShowTarget, answer: Answe
       return showReplicas(session, what.kind, answer);
     case 'replica status':
     case 'slave status':
-      if (what.kind === 'slave status') warnOfSpelling(session, 'SHOW SLAVE STATUS', 'SHOW REPLICA STATUS');
+      if (what.kind === 'slave status')
+        addWarning(session, sqlErrors.warnDeprecatedSyntax('SHOW SLAVE STATUS', 'SHOW REPLICA STATUS'));
       return showReplicaStatus(session, what, answer);
     default:
       return undefined;
@@ -73,13 +74,8 @@ export function showBinaryLogs(session: Session, what: ShowTarget, answer: Answe
 }
 
 async function showReplicas(session: Session, kind: 'replicas' | 'slave hosts', answer: Answer): Promise<void> {
-  if (kind === 'slave hosts') warnOfSpelling(session, 'SHOW SLAVE HOSTS', 'SHOW REPLICAS');
+  if (kind === 'slave hosts') addWarning(session, sqlErrors.warnDeprecatedSyntax('SHOW SLAVE HOSTS', 'SHOW REPLICAS'));
   answerRows(session, COLUMNS[kind], await registered(session), answer);
-}
-
-function warnOfSpelling(session: Session, old: string, instead: string): void {
-  const { errno, message } = sqlErrors.warnDeprecatedSyntax(old, instead);
-  session.state.warn({ level: 'Warning', errno, message });
 }
 
 async function showStatus(session: Session, answer: Answer): Promise<void> {

@@ -1,6 +1,6 @@
 /** SHOW CREATE … and SHOW GRANTS. */
 
-import { isPromise, type ValueOrPromise } from '../../../../base/index.ts';
+import { chain, type ValueOrPromise } from '../../../../base/index.ts';
 import { sqlErrors } from '../../../../engine/index.ts';
 import {
   type AccountName,
@@ -19,7 +19,7 @@ import { parseRoleList, roleListText, withInherited } from '../../../schema/priv
 import { databaseAt } from '../../../statement/default-database.ts';
 import type { Answer, Session } from '../../state/session.ts';
 import type { CreateText } from '../../state/statement-planner.ts';
-import { resolveAccount } from '../accounts/account-names.ts';
+import { keyOfAccount, resolveAccount } from '../accounts/account-names.ts';
 import { showCreatePolicy } from '../change-policies.ts';
 import { showCreateGroup } from '../resource-groups.ts';
 import { answerRows, definitionColumn, textColumn } from '../rows.ts';
@@ -100,10 +100,7 @@ function rolesShown(
   const { accounts } = session.server;
   const isOwn = name === undefined || name.kind === 'current-user';
   if (using.length === 0) return isOwn ? withInherited(accounts, session.access.activeRoles()) : [];
-  const roles = using.map((role) => {
-    const { user, host } = resolveAccount(session, role);
-    return accountName(user, host);
-  });
+  const roles = using.map((role) => keyOfAccount(session, role));
   const missing = roles.find((role) => !account.roles.some((granted) => granted.role === role));
   if (missing !== undefined) {
     throw sqlErrors.roleNotGranted(roleListText([missing]), roleListText([accountName(account.user, account.host)]));
@@ -143,7 +140,7 @@ function createTable(
     const columns = [textColumn('Table', 64), textColumn('Create Table', MAX_TEXT)];
     answerRows(session, columns, [[table.name.name, asQuoted(session, create.text)]], answer);
   };
-  return isPromise(text) ? text.then(send) : send(text);
+  return chain(text, send);
 }
 
 const KEYWORDS: ReadonlySet<string> = new Set([...RESERVED_WORDS, ...NONRESERVED_WORDS]);

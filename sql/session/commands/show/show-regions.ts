@@ -11,12 +11,12 @@ import {
   tableRanges,
 } from '../../../../engine/index.ts';
 import { quoteIdentifier, type ShowTarget, type TableName } from '../../../../parser/index.ts';
-import type { ClusterView, RegionStatus } from '../../../../tikv-lite/index.ts';
+import type { RegionStatus } from '../../../../tikv-lite/index.ts';
 import { databaseAt } from '../../../statement/default-database.ts';
-import { sqlErrorOfPd } from '../../cluster/pd-errors.ts';
 import { shownFigures } from '../../cluster/region-figures.ts';
 import { regionKeyText } from '../../cluster/region-keys.ts';
 import type { Answer, Session } from '../../state/session.ts';
+import { askCluster } from '../placement.ts';
 import { answerRows, resultColumn, textColumn } from '../rows.ts';
 
 const number = (name: string) => resultColumn(name, fieldTypes.bigint());
@@ -50,17 +50,6 @@ export function indexOf(table: TableInfo, name: string): IndexInfo {
   const index = table.indexes.find((one) => one.name.toLowerCase() === name.toLowerCase() && one.state === 'public');
   if (index === undefined) throw sqlErrors.keyDoesNotExist(name, table.name);
   return index;
-}
-
-/** Throws error 1235 if the storage has no regions, 9001 if PD is unreachable, and 1105 if PD refuses. */
-export async function askCluster<T>(session: Session, ask: (cluster: ClusterView) => Promise<T>): Promise<T> {
-  const { cluster } = session.server;
-  if (cluster === undefined) throw sqlErrors.notSupportedYet('regions on this storage');
-  try {
-    return await ask(cluster);
-  } catch (error) {
-    throw sqlErrorOfPd(error);
-  }
 }
 
 export async function showTableRegions(

@@ -37,30 +37,20 @@ export function runShow(
   answer: Answer,
   source: Buffer,
 ): ValueOrPromise<void> {
-  if (statement.what.kind === 'table regions') {
-    const where = condition(session, statement.filter, 'REGION_ID', source);
-    return showTableRegions(session, statement.what, where, answer);
+  const { what, filter } = statement;
+  const whereOn = (firstColumn: string): string => condition(session, filter, firstColumn, source);
+  if (what.kind === 'table regions') return showTableRegions(session, what, whereOn('REGION_ID'), answer);
+  if (isPlacement(what)) {
+    return showPlacement(session, what, whereOn(what.kind === 'placement labels' ? 'Key' : 'Target'), answer);
   }
-  if (isPlacement(statement.what)) {
-    const first = statement.what.kind === 'placement labels' ? 'Key' : 'Target';
-    return showPlacement(session, statement.what, condition(session, statement.filter, first, source), answer);
+  if (what.kind === 'bindings') return showBindings(session, what.scope, whereOn('Original_sql'), answer);
+  if (what.kind === 'backups' || what.kind === 'restores' || what.kind === 'backup logs status') {
+    return showBackups(session, what.kind, whereOn('Destination'), answer);
   }
-  if (statement.what.kind === 'bindings') {
-    const where = condition(session, statement.filter, 'Original_sql', source);
-    return showBindings(session, statement.what.scope, where, answer);
-  }
-  const { kind } = statement.what;
-  if (kind === 'backups' || kind === 'restores' || kind === 'backup logs status') {
-    return showBackups(session, kind, condition(session, statement.filter, 'Destination', source), answer);
-  }
-  const query = queryOf(session, statement.what, statement.filter);
-  if (query === undefined) {
-    const shown = showBinaryLogs(session, statement.what, answer);
-    return shown === undefined ? showCreate(session, statement.what, answer) : shown;
-  }
-  const where = condition(session, statement.filter, query.firstColumn, source);
+  const query = queryOf(session, what, filter);
+  if (query === undefined) return showBinaryLogs(session, what, answer) ?? showCreate(session, what, answer);
+  const where = whereOn(query.firstColumn);
   const text = where === '' ? query.text : `SELECT * FROM (${query.text}) AS shown${where}`;
-  const { what } = statement;
   return what.kind === 'columns' || what.kind === 'index'
     ? describe(session, what.table, text, answer)
     : chain(readsLog(session, statement, source), () => session.statements.runCachedText(text, answer));
@@ -116,7 +106,7 @@ function queryOf(session: Session, what: ShowTarget, filter: ShowFilter | undefi
     case 'columns':
       return columnsQuery(session, what.table, what.full);
     case 'index':
-      return inTable(session, what.table, 'index', 'Table');
+      return { firstColumn: 'Table', text: `${SHOW_QUERIES.index.text} WHERE ${tableCondition(session, what.table)}` };
     case 'table status':
     case 'triggers':
     case 'events':
@@ -182,17 +172,15 @@ function inDatabase(
   return { firstColumn, text: `${text} WHERE ${schemaColumn} = ${quoteStringFor(session.state.sqlMode, database)}` };
 }
 
-/** Throws 1146 for a table that does not exist. */
-function inTable(session: Session, table: TableName, kind: 'index', firstColumn: string): ShowQuery {
-  const database = requireDatabase(session, table.schema?.name);
-  session.planner.fieldList(database, table.name.name);
-  const where = `TABLE_SCHEMA = ${quoteStringFor(session.state.sqlMode, database)} AND TABLE_NAME = ${quoteStringFor(session.state.sqlMode, table.name.name)}`;
-  return { firstColumn, text: `${SHOW_QUERIES[kind].text} WHERE ${where}` };
+/** Returns the condition that selects a table's rows in information_schema. Throws 1146 for a missing table. */
+function tableCondition(session: Session, { schema, name }: TableName): string {
+  const database = requireDatabase(session, schema?.name);
+  session.planner.fieldList(database, name.name);
+  const { sqlMode } = session.state;
+  return `TABLE_SCHEMA = ${quoteStringFor(sqlMode, database)} AND TABLE_NAME = ${quoteStringFor(sqlMode, name.name)}`;
 }
 
 function columnsQuery(session: Session, table: TableName, full: boolean): ShowQuery {
-  const database = requireDatabase(session, table.schema?.name);
-  session.planner.fieldList(database, table.name.name);
   const collation = full ? 'COLLATION_NAME AS `Collation`, ' : '';
   const rest = full ? ', PRIVILEGES AS `Privileges`, COLUMN_COMMENT AS `Comment`' : '';
   return {
@@ -200,8 +188,7 @@ function columnsQuery(session: Session, table: TableName, full: boolean): ShowQu
     text:
       `SELECT COLUMN_NAME AS \`Field\`, COLUMN_TYPE AS \`Type\`, ${collation}IS_NULLABLE AS \`Null\`, ` +
       `COLUMN_KEY AS \`Key\`, COLUMN_DEFAULT AS \`Default\`, EXTRA AS \`Extra\`${rest} ` +
-      `FROM information_schema.COLUMNS WHERE TABLE_SCHEMA = ${quoteStringFor(session.state.sqlMode, database)} ` +
-      `AND TABLE_NAME = ${quoteStringFor(session.state.sqlMode, table.name.name)}`,
+      `FROM information_schema.COLUMNS WHERE ${tableCondition(session, table)}`,
   };
 }
 
