@@ -5,7 +5,15 @@ import { escapeQuotes } from '../../parser/index.ts';
 import { typeText } from '../execution/ddl/show-create.ts';
 import { isViewValid } from '../execution/ddl/view-references.ts';
 import { columnInZone } from '../schema/table/zoned-default.ts';
-import { characterLengths, columnKey, defaultText, extraText, numericPrecision } from './column-text.ts';
+import {
+  characterLengths,
+  columnKey,
+  defaultText,
+  extraText,
+  hasFraction,
+  isText,
+  numericPrecision,
+} from './column-text.ts';
 import { passing } from './name-index.ts';
 import { type ColumnFunctions, rowBuilder, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
 import { findTable, wantedTables } from './wanted-tables.ts';
@@ -19,14 +27,6 @@ interface DescribedColumn {
   /** Counts from 1, and includes the columns that the account may not see. */
   readonly position: number;
   readonly privileges: readonly string[];
-}
-
-function hasFraction({ name }: FieldType): boolean {
-  return name === 'datetime' || name === 'timestamp' || name === 'time';
-}
-
-function isText(type: FieldType): boolean {
-  return type.class === 'string' || type.class === 'enum' || type.class === 'set';
 }
 
 const COLUMNS: ColumnFunctions<DescribedColumn> = {

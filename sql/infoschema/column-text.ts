@@ -152,3 +152,11 @@ export function columnKey(table: TableInfo, column: ColumnInfo): string {
   if (leading.some(({ unique, columns }) => unique && columns.length === 1)) return 'UNI';
   return leading.length > 0 ? 'MUL' : '';
 }
+
+export function hasFraction({ name }: FieldType): boolean {
+  return name === 'datetime' || name === 'timestamp' || name === 'time';
+}
+
+export function isText(type: FieldType): boolean {
+  return type.class === 'string' || type.class === 'enum' || type.class === 'set';
+}

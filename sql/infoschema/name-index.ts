@@ -1,5 +1,6 @@
 /** Finds the objects whose names pass pushed-down filters. An index uses a hash lookup if a filter is an equality. */
 
+import { groupBy } from '../../base/index.ts';
 import { type Collation, fieldTypes, type GroupKey, groupKeyOf } from '../../engine/index.ts';
 import type { ColumnFilter } from '../schema/catalog/virtual-schema.ts';
 
@@ -49,14 +50,7 @@ export class NameIndex<T extends Named> {
   #lookUp({ collation, keys }: NonNullable<ColumnFilter['equalTo']>): readonly T[] {
     if (this.#hashed?.collation !== collation) {
       const keyOf = groupKeyOf(fieldTypes.text(collation));
-      const items = new Map<GroupKey, T[]>();
-      for (const item of this.#items) {
-        const key = keyOf(item.name);
-        const equal = items.get(key);
-        if (equal === undefined) items.set(key, [item]);
-        else equal.push(item);
-      }
-      this.#hashed = { collation, items };
+      this.#hashed = { collation, items: groupBy(this.#items, ({ name }) => keyOf(name)) };
     }
     const { items } = this.#hashed;
     return [...keys].flatMap((key) => items.get(key) ?? []).sort(byName);

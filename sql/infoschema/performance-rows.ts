@@ -20,11 +20,6 @@ function* variables(
   }
 }
 
-async function status(context: VirtualContext, session: boolean): Promise<VirtualRow[]> {
-  const all = await statusVariables(context, session);
-  return all.map(([name, value]) => ({ VARIABLE_NAME: name, VARIABLE_VALUE: value }));
-}
-
 /** Backup tools read this table to find the binlog position of their backup. */
 async function logStatus({ server, statement }: VirtualContext): Promise<VirtualRow[]> {
   if (!statement.access.holdsGlobally('BACKUP_ADMIN')) throw sqlErrors.specificAccessDenied('BACKUP_ADMIN');
@@ -70,8 +65,8 @@ const CONSUMERS: Readonly<Record<string, boolean>> = {
 export const performanceRows: RowProviders = {
   global_variables: (context) => variables(context, 'global'),
   session_variables: (context) => variables(context, 'session'),
-  global_status: (context) => status(context, false),
-  session_status: (context) => status(context, true),
+  global_status: (context) => statusVariables(context, false),
+  session_status: (context) => statusVariables(context, true),
   *persisted_variables({ server }) {
     for (const [name, value] of server.persisted.all()) {
       yield { VARIABLE_NAME: name, VARIABLE_VALUE: value === null ? null : String(value) };

@@ -1,5 +1,6 @@
 /** Accounts and grants as tables: information_schema.*_PRIVILEGES and the grant tables of the mysql schema. */
 
+import { appendTo } from '../../base/index.ts';
 import { Json } from '../../engine/index.ts';
 import { metadataOf, userAttributes } from '../schema/privilege/account-options.ts';
 import { type Account, accountName, type Grant, splitAccountName } from '../schema/privilege/account-store.ts';
@@ -10,12 +11,8 @@ import { type RowProviders, timeOf, type VirtualContext, type VirtualRow } from 
 
 const CATALOG = 'def';
 
-function isAll(grant: Grant): boolean {
-  return grant.privileges.includes('ALL PRIVILEGES');
-}
-
 function expanded(grant: Grant, listed?: readonly string[]): readonly string[] {
-  return isAll(grant) ? allPrivilegesAt(grant, listed) : grant.privileges;
+  return grant.privileges.includes('ALL PRIVILEGES') ? allPrivilegesAt(grant, listed) : grant.privileges;
 }
 
 type Level = 'global' | 'schema' | 'table' | 'routine';
@@ -234,7 +231,7 @@ export const mysqlRows: RowProviders = {
     for (const { account, grant } of grantsAt(context, 'table')) {
       const byColumn = new Map<string, string[]>();
       for (const [name, columns] of Object.entries(grant.columns)) {
-        for (const column of columns) byColumn.set(column, [...(byColumn.get(column) ?? []), titleCase(name)]);
+        for (const column of columns) appendTo(byColumn, column, titleCase(name));
       }
       for (const [column, names] of byColumn) {
         yield {

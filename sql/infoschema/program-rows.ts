@@ -7,7 +7,7 @@ import { parsedProgram } from '../planning/binder/parsed-program.ts';
 import { readsRoutine, seesRoutine } from '../schema/privilege/program-privileges.ts';
 import type { ProgramInfo, ProgramKind, TriggerInfo } from '../statement/program-info.ts';
 import type { StatementAccess } from '../statement/statement-access.ts';
-import { characterLengths, numericPrecision } from './column-text.ts';
+import { characterLengths, hasFraction, isText, numericPrecision } from './column-text.ts';
 import { passing } from './name-index.ts';
 import { type RowProviders, type VirtualContext, type VirtualRow, zonedTime } from './virtual-rows.ts';
 import { type ListedSchema, wantedSchemas } from './wanted-tables.ts';
@@ -66,17 +66,15 @@ function typeColumns(type: FieldType | undefined): VirtualRow {
   if (type === undefined) return { DATA_TYPE: '' };
   const [characters, octets] = characterLengths(type);
   const [precision, scale] = numericPrecision(type);
-  const isText = type.class === 'string' || type.class === 'enum' || type.class === 'set';
-  const hasFraction = type.name === 'datetime' || type.name === 'timestamp' || type.name === 'time';
   return {
     DATA_TYPE: type.name,
     CHARACTER_MAXIMUM_LENGTH: characters,
     CHARACTER_OCTET_LENGTH: octets,
     NUMERIC_PRECISION: precision,
     NUMERIC_SCALE: scale,
-    DATETIME_PRECISION: hasFraction ? Math.max(type.scale, 0) : null,
-    CHARACTER_SET_NAME: isText ? type.charset.name : null,
-    COLLATION_NAME: isText ? type.collation.name : null,
+    DATETIME_PRECISION: hasFraction(type) ? Math.max(type.scale, 0) : null,
+    CHARACTER_SET_NAME: isText(type) ? type.charset.name : null,
+    COLLATION_NAME: isText(type) ? type.collation.name : null,
     DTD_IDENTIFIER: returnsText(type).replace(/ CHARSET .*/, ''),
   };
 }

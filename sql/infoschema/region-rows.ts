@@ -82,7 +82,7 @@ async function regionStatus(cluster: ClusterView, context: VirtualContext): Prom
   const parts = allParts(context);
   return regions.flatMap((region) => {
     const common = regionRow(region);
-    const inside = parts.filter(({ range }) => meets(range, region.keys));
+    const inside = parts.filter(({ range }) => overlaps(range, region.keys));
     return inside.length === 0 ? [common] : inside.map(({ row }) => ({ ...common, ...row }));
   });
 }
@@ -98,7 +98,7 @@ async function hotRegions(cluster: ClusterView, context: VirtualContext): Promis
   return found.flatMap((regions, kind) =>
     regions.flatMap(({ regionId, leaderStoreId, hotDegree, bytesPerSecond }) => {
       const range = keys.get(regionId);
-      const inside = range === undefined ? [] : parts.filter((part) => meets(part.range, range));
+      const inside = range === undefined ? [] : parts.filter((part) => overlaps(part.range, range));
       return inside.map(({ row: { IS_INDEX, ...row } }) => ({
         ...row,
         REGION_ID: regionId,
@@ -217,7 +217,7 @@ export function uptime(ms: number): string {
   return `${hours > 0 ? `${hours}h` : ''}${hours > 0 || minutes > 0 ? `${minutes}m` : ''}${seconds % 60}s`;
 }
 
-function meets(a: KeyRange, b: KeyRange): boolean {
+function overlaps(a: KeyRange, b: KeyRange): boolean {
   const isBelow = (key: Key, end: Key | undefined): boolean => end === undefined || key < end;
   return isBelow(a.start, b.end) && isBelow(b.start, a.end);
 }

@@ -4,7 +4,7 @@
  */
 
 import { passing } from './name-index.ts';
-import type { VirtualContext } from './virtual-rows.ts';
+import type { VirtualContext, VirtualRow } from './virtual-rows.ts';
 
 const NAMES: readonly string[] = (
   'Aborted_clients Aborted_connects Acl_cache_items_count Audit_log_events_lost Binlog_cache_disk_use Binlog_cache_use ' +
@@ -83,7 +83,10 @@ const TEXTS: ReadonlySet<string> = new Set([
  * Returns the binlog position in Percona Server's status variables. Inside a transaction, it is the position of the
  * snapshot, so a dump needs no lock. Otherwise, it is the end of the binlog.
  */
-async function logPlace({ server, statement }: VirtualContext): Promise<Readonly<Record<string, string | number>>> {
+async function binlogSnapshotVariables({
+  server,
+  statement,
+}: VirtualContext): Promise<Readonly<Record<string, string | number>>> {
   const { binlog, processes } = server;
   if (binlog === undefined) return {};
   const viewTs = processes.find(statement.evaluation.session.connectionId())?.transaction.viewTs;
@@ -96,10 +99,7 @@ async function logPlace({ server, statement }: VirtualContext): Promise<Readonly
 }
 
 /** Returns the status variables that pass the filters, with their values as text, in the order of their names. */
-export async function statusVariables(
-  context: VirtualContext,
-  session: boolean,
-): Promise<readonly (readonly [string, string])[]> {
+export async function statusVariables(context: VirtualContext, session: boolean): Promise<VirtualRow[]> {
   const { server, statement } = context;
   const { status, processes } = server;
   const all = (server.binlog === undefined ? NAMES : NAMES_WITH_LOG).map((name) => ({ name }));
@@ -123,7 +123,10 @@ export async function statusVariables(
     Ssl_cipher: tls?.cipher ?? '',
     Ssl_version: tls?.version ?? '',
     Last_query_cost: '0.000000',
-    ...(names.some((name) => name.startsWith('Binlog_snapshot_')) ? await logPlace(context) : {}),
+    ...(names.some((name) => name.startsWith('Binlog_snapshot_')) ? await binlogSnapshotVariables(context) : {}),
   };
-  return names.map((name) => [name, String(known[name] ?? (TEXTS.has(name) ? '' : 0))]);
+  return names.map((name) => ({
+    VARIABLE_NAME: name,
+    VARIABLE_VALUE: String(known[name] ?? (TEXTS.has(name) ? '' : 0)),
+  }));
 }
