@@ -39,7 +39,7 @@ export async function recover(pd: PdAdmin, { storeIds, isAgreed, isJson }: Recov
     return;
   }
   say(textOf(losses));
-  if (!isAgreed) await askFor(isJson ? `${JSON.stringify(losses)}\n` : '');
+  if (!isAgreed) await requireConfirmation(isJson ? `${JSON.stringify(losses)}\n` : '');
   const lost = losses.lostStores.map(({ storeId }) => storeId);
   await pd.ask({ kind: 'recover', storeIds: lost });
   const record = await watch(pd, say);
@@ -70,7 +70,7 @@ async function survey(pd: PdAdmin, storeIds: readonly number[], say: (text: stri
   }
 }
 
-async function askFor(json: string): Promise<void> {
+async function requireConfirmation(json: string): Promise<void> {
   process.stdout.write(json);
   if (!process.stdin.isTTY) throw new ConfigError('nothing was changed; use --yes to accept the possible data loss');
   const terminal = createInterface({ input: process.stdin, output: process.stdout });

@@ -2,7 +2,15 @@
 
 import { readFile } from 'node:fs/promises';
 import type { Command } from 'commander';
-import { ConfigError, closestName, decodeTextFile, lineAt, NOT_UTF8, partitionPoint } from '../../base/index.ts';
+import {
+  ConfigError,
+  closestName,
+  decodeTextFile,
+  lineAt,
+  messageOf,
+  NOT_UTF8,
+  partitionPoint,
+} from '../../base/index.ts';
 import type { RuleChangeQuestion, RuleGroupJson, RuleJson } from '../../pd/index.ts';
 import type { CtlQuestion } from './commands.ts';
 
@@ -32,7 +40,7 @@ function parseJson(text: string): unknown {
   try {
     value = JSON.parse(text);
   } catch (error) {
-    throw new Error(`line ${lineAt(text, errorOffset(text))}: ${(error as Error).message.replace(/\s+/g, ' ')}`);
+    throw new Error(`line ${lineAt(text, errorOffset(text))}: ${messageOf(error).replace(/\s+/g, ' ')}`);
   }
   refuseMisspeltKeys(text);
   return value;
@@ -66,7 +74,7 @@ async function changeIn(path: string): Promise<RuleChangeQuestion> {
   try {
     value = parseJson(decodeTextFile(await readFile(path)));
   } catch (error) {
-    throw new ConfigError(`failed to read placement rules from ${path}: ${(error as Error).message}`);
+    throw new ConfigError(`failed to read placement rules from ${path}: ${messageOf(error)}`);
   }
   const items = (Array.isArray(value) ? value : [value]) as readonly (RuleJson | RuleGroupJson | null)[];
   const isGroup = (item: (typeof items)[number]): item is RuleGroupJson =>

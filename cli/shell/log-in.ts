@@ -65,3 +65,8 @@ async function open(flags: LoginFlags, session: ConnectionOptions, ssl: SslOptio
     throw error;
   }
 }
+
+/** The connection takes statements as binary strings. */
+export function encodeStatement(sql: string | Uint8Array): string {
+  return Buffer.from(sql).toString('latin1');
+}

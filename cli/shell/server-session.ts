@@ -5,7 +5,7 @@ import type { Connection as CoreConnection, ResultSetHeader } from 'mysql2';
 import type { Connection } from 'mysql2/promise';
 import { recoverWith } from '../../base/index.ts';
 import { quoteIdentifier } from '../../parser/index.ts';
-import { logIn } from './log-in.ts';
+import { encodeStatement, logIn } from './log-in.ts';
 import type { LoginFlags } from './login-flags.ts';
 import { pingStatus, type QueryEvent, queryEvents, type RawRow } from './query-events.ts';
 import { decoderOf } from './result-values.ts';
@@ -35,10 +35,6 @@ const AUTOCOMMIT = 0x2;
 const NO_BACKSLASH_ESCAPES = 0x200;
 /** ER_DBACCESS_DENIED_ERROR and ER_BAD_DB_ERROR. */
 const DATABASE_ERRORS: ReadonlySet<number | undefined> = new Set([1044, 1049]);
-
-function binaryOf(sql: string | Uint8Array): string {
-  return Buffer.from(sql).toString('latin1');
-}
 
 export class ServerSession {
   readonly options: SessionOptions;
@@ -154,7 +150,7 @@ export class ServerSession {
   async *run(sql: string | Uint8Array, file?: Readable): AsyncGenerator<QueryEvent> {
     const [core, closed] = [this.#core, this.#closed.signal];
     if (core === undefined) throw closed.reason;
-    for await (const event of queryEvents(core, { sql: binaryOf(sql), file, closed })) {
+    for await (const event of queryEvents(core, { sql: encodeStatement(sql), file, closed })) {
       if (event.kind === 'end') this.#status = event.status;
       if (event.kind === 'ok') this.#track(event.header);
       yield event;
@@ -186,7 +182,7 @@ export class ServerSession {
     connection.on('error', () => {});
     try {
       return await work(async (sql) => {
-        const [rows] = await connection.query(binaryOf(sql));
+        const [rows] = await connection.query(encodeStatement(sql));
         return Array.isArray(rows)
           ? (rows as unknown as RawRow[]).map((row) => row.map((value) => String(value ?? '')))
           : [];

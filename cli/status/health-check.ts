@@ -1,6 +1,6 @@
 /** Runs the health check of a process with a time limit. */
 
-import { realEnv, within } from '../../base/index.ts';
+import { messageOf, realEnv, within } from '../../base/index.ts';
 import type { StatusSource } from './status-server.ts';
 
 /** Returns the reason why the check fails, if it does. After `limitMs`, it returns the result of `whenLate`. */
@@ -13,6 +13,6 @@ export async function healthFailure(
     const passed = source.health().then(() => true);
     return (await within(realEnv.timers, limitMs, passed)) ? undefined : whenLate();
   } catch (error) {
-    return error instanceof Error ? error.message : String(error);
+    return messageOf(error);
   }
 }

@@ -8,11 +8,6 @@ import type { LoginFlags } from '../shell/login-flags.ts';
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
 const INTERRUPTED_EXIT_CODE = 130;
 
-/** The connection takes statements as binary strings. */
-export function encodeStatement(sql: string): string {
-  return Buffer.from(sql).toString('latin1');
-}
-
 /** Runs `work` and returns the exit code. The first Ctrl-C aborts the signal, and a second one ends the process. */
 export async function withConnection(
   flags: LoginFlags,

@@ -7,8 +7,8 @@
 import type { FieldPacket } from 'mysql2';
 import type { Connection } from 'mysql2/promise';
 import { quoteIdentifier } from '../../parser/index.ts';
+import { encodeStatement } from '../shell/log-in.ts';
 import type { RawRow } from '../shell/query-events.ts';
-import { encodeStatement } from './client.ts';
 
 const QUERY = /^\s*(\(|(select|with|table|values|show)\s)/i;
 const FLOAT_TYPE = 4;

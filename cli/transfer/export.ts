@@ -7,9 +7,10 @@ import { pipeline } from 'node:stream/promises';
 import type { Connection as CoreConnection, FieldPacket } from 'mysql2';
 import { counted, reportIfBug } from '../../base/index.ts';
 import { Progress } from '../progress.ts';
+import { encodeStatement } from '../shell/log-in.ts';
 import type { LoginFlags } from '../shell/login-flags.ts';
 import { queryEvents, type RawRow } from '../shell/query-events.ts';
-import { encodeStatement, withConnection } from './client.ts';
+import { withConnection } from './client.ts';
 import { type CsvOptions, type Encoder, textEncoder } from './export-formats.ts';
 import { selectionOf, withShortFloats } from './export-selection.ts';
 

@@ -9,9 +9,9 @@ import { counted, reportIfBug } from '../../base/index.ts';
 import type { ImportOptions, ImportProgress, ImportResult } from '../../importer/api.ts';
 import { type ImportSource, importFile, OPTION_NAMES } from '../../importer/index.ts';
 import { Progress, progressBar } from '../progress.ts';
-import { logIn } from '../shell/log-in.ts';
+import { encodeStatement, logIn } from '../shell/log-in.ts';
 import type { LoginFlags } from '../shell/login-flags.ts';
-import { encodeStatement, withConnection } from './client.ts';
+import { withConnection } from './client.ts';
 
 export interface ImportFlags extends LoginFlags, ImportOptions {
   readonly type?: ImportOptions['types'];
