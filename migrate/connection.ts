@@ -32,7 +32,7 @@ export const SESSION_SETTINGS = `NAMES utf8mb4, character_set_results = binary, 
   wait_timeout = ${WEEK_SECONDS}, net_read_timeout = ${WEEK_SECONDS}, net_write_timeout = ${WEEK_SECONDS}`;
 
 /** The driver takes statements as binary strings. */
-function binaryOf(sql: string | Buffer): string {
+export function binaryOf(sql: string | Buffer): string {
   return Buffer.from(sql).toString('latin1');
 }
 

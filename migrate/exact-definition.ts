@@ -4,7 +4,7 @@
  */
 
 import { quoteIdentifier, quoteString } from '../parser/index.ts';
-import type { Connection } from './connection.ts';
+import { binaryOf, type Connection } from './connection.ts';
 import { ERRNO, unlessErrno } from './errors.ts';
 import type { Migration } from './migration.ts';
 import { type Column, type Problem, problemWith, type Table } from './schema.ts';
@@ -18,11 +18,6 @@ const COLUMN_LINE = /^ {2}(`(?:[^`]|``)*`) (.*)$/gm;
 const HAS_NO_DROPPED_DEFAULT = /^\w*(text|blob)\b| (NOT NULL|DEFAULT|GENERATED|AUTO_INCREMENT)\b/;
 const BEYOND_UTF8MB3 = /^(utf8mb4|utf16|utf16le|utf32|gb18030)$/;
 const REMEDY = "to copy the characters that this may hide, grant CREATE TEMPORARY TABLES to the source's account";
-
-/** Definitions are edited as binary strings, because they need not be valid UTF-8. */
-function binary(text: string): string {
-  return Buffer.from(text).toString('latin1');
-}
 
 /** Stores the number of each member in a copy of the column, and reads its text. Returns undefined without the privilege. */
 async function exactMembers(
@@ -61,17 +56,18 @@ async function usesLostMembers(source: Connection, table: Table, { name }: Colum
 }
 
 async function restoreColumns({ source, progress }: Migration, table: Table): Promise<Buffer | Problem> {
+  // Definitions are edited as binary strings, because they need not be valid UTF-8.
   let text = table.definition.toString('latin1');
   for (const column of table.columns) {
     const isFloat = column.type === 'float';
-    const start = binary(`\n  ${quoteIdentifier(column.name)} `);
+    const start = binaryOf(`\n  ${quoteIdentifier(column.name)} `);
     const typeAt = text.indexOf(start) + start.length;
     const [, before = '', shown] = (isFloat ? LONG_FLOAT_DEFAULT : MEMBERS).exec(text.slice(typeAt)) ?? [];
     if (shown === undefined || !(isFloat || (shown.includes('?') && BEYOND_UTF8MB3.test(column.charset ?? ''))))
       continue;
     const exact = await (isFloat ? exactDefault(source, table, column) : exactMembers(source, table, column, shown));
     const at = typeAt + before.length;
-    if (exact !== undefined) text = text.slice(0, at) + binary(exact) + text.slice(at + shown.length);
+    if (exact !== undefined) text = text.slice(0, at) + binaryOf(exact) + text.slice(at + shown.length);
     else if (isFloat) progress.warn(problemWith(table, `the default of the column ${column.name} may be rounded`).text);
     else {
       const problem = problemWith(table, `the source shows members of the column ${column.name} as '?'; ${REMEDY}`);

@@ -1,5 +1,6 @@
 /** Reads the definitions of databases, tables, views and stored programs from a server. */
 
+import { appendTo } from '../base/index.ts';
 import { quoteString } from '../parser/index.ts';
 import { type Selection, selectsDatabase, selectsObject } from '../sql/index.ts';
 import type { Connection, RawRow } from './connection.ts';
@@ -125,9 +126,7 @@ async function readColumns(server: Connection, databases: readonly string[]): Pr
   const tables = new Map<string, Column[]>();
   for (const [database = '', table = '', name = '', type = '', charset, extra = ''] of rows) {
     const key = sqlName({ database, name: table });
-    const columns = tables.get(key) ?? [];
-    columns.push({ name, type: type.toLowerCase(), charset, isVirtual: extra.includes('VIRTUAL GENERATED') });
-    tables.set(key, columns);
+    appendTo(tables, key, { name, type: type.toLowerCase(), charset, isVirtual: extra.includes('VIRTUAL GENERATED') });
   }
   return tables;
 }

@@ -67,8 +67,11 @@ export async function dropObjects(target: Connection, objects: readonly ObjectNa
 }
 
 /** Lists the migration's objects on the target. An excluded object may be the user's replacement for it. */
-async function copiedObjects({ target, state }: Migration): Promise<readonly ObjectName[]> {
-  return (await listObjects(target, state.databases)).filter((object) => selectsObject(state.selection, object));
+async function copiedObjects(
+  { target, state }: Migration,
+  databases = state.databases,
+): Promise<readonly ObjectName[]> {
+  return (await listObjects(target, databases)).filter((object) => selectsObject(state.selection, object));
 }
 
 /** Drops the migration's accounts, views and stored programs. No trigger may exist while rows are copied. */
@@ -82,13 +85,10 @@ export async function dropPrograms(migration: Migration): Promise<void> {
 }
 
 /** Removes what the migration created in the databases, and the databases unless the target had them before. */
-export async function dropDatabases({ target, state }: Migration, names: readonly string[]): Promise<void> {
+export async function dropDatabases(migration: Migration, names: readonly string[]): Promise<void> {
+  const { target, state } = migration;
   for (const name of names) {
-    if (state.ownDatabases.includes(name))
-      await dropObjects(
-        target,
-        (await listObjects(target, [name])).filter((object) => selectsObject(state.selection, object)),
-      );
+    if (state.ownDatabases.includes(name)) await dropObjects(target, await copiedObjects(migration, [name]));
     else await target.run(`DROP DATABASE IF EXISTS ${quoteIdentifier(name)}`);
   }
 }
