@@ -1,5 +1,6 @@
 /** Combines the key statistics of all stores into a heat map, with a row for each key range and a column for each period. */
 
+import { appendTo } from '../../base/index.ts';
 import { partitionLeaves, type TableInfo } from '../../engine/index.ts';
 import type { tablesById } from '../../sql/index.ts';
 import type { HeatGroup, HeatMap } from '../reports/api.ts';
@@ -125,9 +126,7 @@ export function heatMapOf(rounds: readonly HeatRound[], tables: Tables, nowMs: n
   for (const { atMs, intervalMs, parts: heats } of rounds) {
     if (atMs <= axis.startMs || atMs - intervalMs >= endMs) continue;
     for (const heat of heats) {
-      const list = parts.get(partKey(heat)) ?? [];
-      parts.set(partKey(heat), list);
-      list.push({ ...heat, fromMs: atMs - intervalMs, toMs: atMs });
+      appendTo(parts, partKey(heat), { ...heat, fromMs: atMs - intervalMs, toMs: atMs });
     }
   }
   const named = byStoredId(tables);

@@ -1,6 +1,6 @@
 /** The views about statements, transactions, jobs and replication. Each covers all gateways. */
 
-import { physicalMsOf, type Ts } from '../../base/index.ts';
+import { groupBy, physicalMsOf, type Ts } from '../../base/index.ts';
 import { clusterTransactions, lockText, type SqlLayer, type TransactionReport, tablesById } from '../../sql/index.ts';
 import type * as api from '../reports/api.ts';
 import {
@@ -48,12 +48,7 @@ export function largestTables(sql: SqlLayer): Promise<readonly api.TableSize[]> 
 
 /** Combines the items that have the same key. */
 function merged<T>(items: readonly T[], keyOf: (item: T) => string, merge: (a: T, b: T) => T): T[] {
-  const byKey = new Map<string, T>();
-  for (const item of items) {
-    const known = byKey.get(keyOf(item));
-    byKey.set(keyOf(item), known === undefined ? item : merge(known, item));
-  }
-  return [...byKey.values()];
+  return [...groupBy(items, keyOf).values()].map((group) => group.reduce(merge));
 }
 
 function addDigests(a: api.Digest, b: api.Digest): api.Digest {
