@@ -1,7 +1,7 @@
 /** `--init FILE`: runs a SQL script at the first start of a server. */
 
-import { ExpectedError, messageOf, textFileBytes, type Logger } from '../base/index.ts';
 import { readFileSync } from 'node:fs';
+import { ExpectedError, type Logger, messageOf, textFileBytes } from '../base/index.ts';
 import { splitScript } from '../parser/index.ts';
 import { CapturingWriter, hasNoBackslashEscapes, type SqlLayer } from '../sql/index.ts';
 import { hasInvalidText, NOT_UTF8_HINT, withSyntaxHint } from './shell/script-hints.ts';

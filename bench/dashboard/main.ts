@@ -12,8 +12,8 @@ import { parseArgs } from 'node:util';
 import { type Connection, createConnection } from 'mysql2/promise';
 import { createLogger, defined, loadConfig, Opened, realEnv } from '../../base/index.ts';
 import { configSchema } from '../../cli/config.ts';
-import { openSingleServer } from '../../cli/single-server.ts';
 import { memorySettings } from '../../cli/memory-settings.ts';
+import { openSingleServer } from '../../cli/single-server.ts';
 
 const ROWS = 1000;
 const SAMPLING_MICROS = 250;

@@ -1,8 +1,8 @@
 /** A tree of the databases, tables and columns that the account may see. Each level is loaded when it is opened. */
 
 import { useEffect, useState } from 'preact/hooks';
-import type { SchemaObject } from '../../reports/api.ts';
 import { quoteIdentifier } from '../../../parser/quoting.ts';
+import type { SchemaObject } from '../../reports/api.ts';
 import { act, messageOf } from '../server.ts';
 import { Failure } from './layout.tsx';
 

@@ -56,7 +56,7 @@ export class PlannedStatements {
     this.#runner.begin();
   }
 
-  /** Like `runText`, for one of several statements or a query behind SHOW. `runParsed` runs what cannot use the cache. */
+  /** Runs a query or DML statement through the plan cache. `runParsed` runs what cannot use the cache. */
   runCached(text: Buffer, answer: Answer, runParsed: RunParsed, origin: TextOrigin): ValueOrPromise<void> {
     const { writer } = answer;
     const { normalizer } = this.#session.server;
