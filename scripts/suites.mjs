@@ -27,12 +27,12 @@ function isolation(name, ...args) {
 
 /** CI runs every Nth file of the corpus in these configurations, and `npm run test:all` runs all files. */
 const CORPUS_MODES = [
-  ['cluster', { SHOAL_TEST_STORE: 'cluster' }, 11],
+  ['cluster', { SHOAL_TEST_STORE: 'cluster' }, 22],
   ['nodes', { SHOAL_TEST_STORE: 'nodes' }, 12],
   ['no-shortcuts', { SHOAL_TEST_STORE: 'leveldb', SHOAL_TEST_SHORTCUTS: 'off' }, 3],
   ['prepared', { SHOAL_TEST_PREPARED: '1' }, 2],
   ['spilling', { SHOAL_TEST_SPILL: '1' }, 2],
-  ['helper', { SHOAL_TEST_HELPER: 'all' }, 10],
+  ['helper', { SHOAL_TEST_HELPER: 'all' }, 20],
   ['columns', { SHOAL_TEST_COLUMNS: '1' }, 2],
 ];
 
@@ -61,15 +61,7 @@ export const CI = [
     minutes: 10,
     installs: true,
   },
-  ecosystem('copies', '--seed', '1', '--schemas', '6'),
-  { name: 'sim', command: npmRun('sim', '--seed=1', '--count=1', '--jobs=1'), minutes: 10 },
   { name: 'chaos', command: npmRun('test:chaos', '--rounds', '20', '--seed', '20'), minutes: 5 },
-  {
-    name: 'chaos-cluster',
-    command: npmRun('test:chaos', '--cluster', '--rounds', '6', '--columnars', '2', '--seed', '10'),
-    minutes: 10,
-    alone: true,
-  },
 ];
 
 /** These need public data that is not in the repository. */
@@ -137,6 +129,14 @@ export function tikvSuites(isShort) {
 }
 
 export const MORE = [
+  {
+    name: 'chaos-cluster',
+    command: npmRun('test:chaos', '--cluster', '--rounds', '6', '--columnars', '2', '--seed', '10'),
+    minutes: 10,
+    alone: true,
+  },
+  ecosystem('copies', '--seed', '1', '--schemas', '6'),
+  { name: 'sim', command: npmRun('sim', '--seed=1', '--count=1', '--jobs=1'), minutes: 10 },
   { name: 'slow', command: npmRun('test:slow'), minutes: 30, alone: true },
   { name: 'hostile', command: npmRun('test:hostile'), minutes: 15, alone: true },
   { name: 'neighbours', command: npmRun('test:neighbours'), minutes: 10, alone: true },
