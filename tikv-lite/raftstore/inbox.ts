@@ -78,7 +78,7 @@ export class Inbox {
     }
     if (resident === undefined && verdict !== 'create') {
       this.#parts.stale.noteAbsent(message);
-      this.#parts.stale.askWhoeverHolds(message.range, regionId, message.epoch);
+      this.#parts.stale.checkOverlapping(message.range, regionId, message.epoch);
     }
   }
 

@@ -80,7 +80,7 @@ export class StaleReplicas<P extends StaleSuspect> {
   }
 
   /** Starts stale peer checks for older local replicas that overlap the range of a region with this epoch. */
-  askWhoeverHolds(range: KeyRange, regionId: RegionId, { version }: RegionEpoch): void {
+  checkOverlapping(range: KeyRange, regionId: RegionId, { version }: RegionEpoch): void {
     for (const peer of this.#host.residentsIn(range)) {
       if (peer.regionId !== regionId && peer.epoch.version < version) this.ask(peer);
     }

@@ -267,7 +267,7 @@ export class Store implements PeerHost<Peer> {
       replicasIn: (range) => this.#peers.overlapping(range),
       isBeingCleared: (range) => this.#destruction.isBeingCleared(range),
       replacedBy: (region) => this.#stale.replacedBy(region),
-      refused: ({ regionId, range, epoch }) => this.#stale.askWhoeverHolds(range, regionId, epoch),
+      refused: ({ regionId, range, epoch }) => this.#stale.checkOverlapping(range, regionId, epoch),
       deliver: (message) => this.receive([message]),
       makeCheckpoint: () => this.checkpointer.run(),
       clearData: (range, except) =>
