@@ -78,7 +78,7 @@ export {
   type FeedListener,
   type FeedSubscription,
 } from './feed/change-feed.ts';
-export { endOf, type KeyTree, newKeyTree } from './kv/key-tree.ts';
+export { endOf, type KeyTree, newKeyTree, rangeContains } from './kv/key-tree.ts';
 export type { KvEngine, KvReader, WriteOperation, WriteOptions } from './kv/kv-engine.ts';
 export { MemoryEngine } from './kv/memory-engine.ts';
 export { LevelEngine, type LevelEngineOptions, openLevelEngine } from './leveldb/level-engine.ts';

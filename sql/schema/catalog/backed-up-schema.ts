@@ -6,6 +6,7 @@
 import { type Key, type KeyRange, type KvPair, nextKey } from '../../../base/index.ts';
 import { identityOf, indexRanges, recordRanges, type TableInfo, tableRanges } from '../../../engine/index.ts';
 import type { Reader } from '../../../tikv-lite/index.ts';
+import { rangeContains } from '../../../tikv-lite/index.ts';
 import type { ObjectName } from '../../statement/backups.ts';
 import { decodeProgram, programKey as nameKey, type ProgramInfo } from '../../statement/program-info.ts';
 import type { SchemaEdit } from './catalog.ts';
@@ -34,10 +35,6 @@ import { readDatabases } from './schema-loader.ts';
 
 function rangeOfKey(key: Key): KeyRange {
   return { start: key, end: nextKey(key) };
-}
-
-export function isWithin(key: Key, { start, end }: KeyRange): boolean {
-  return key >= start && (end === undefined || key < end);
 }
 
 /** Sorts ranges that are either disjoint or equal, and removes the duplicates. */
@@ -115,7 +112,7 @@ export class BackedUpSchema {
   /** `pairs` are the backup's keys in `definitionRanges`. */
   constructor(pairs: readonly KvPair[]) {
     this.#values = new Map(pairs.map(({ key, value }) => [key, value]));
-    const within = (range: KeyRange): readonly KvPair[] => pairs.filter(({ key }) => isWithin(key, range));
+    const within = (range: KeyRange): readonly KvPair[] => pairs.filter(({ key }) => rangeContains(range, key));
     const byId = new Map(
       within(databasesRange).map(({ value }) => {
         const info = decodeDatabase(value);
@@ -160,7 +157,7 @@ export class BackedUpSchema {
   putInto(schema: SchemaEdit): void {
     const { transaction } = schema;
     schema.skipIds(parseCounter(this.get(nextGlobalIdKey)));
-    for (const [key, value] of this.#values) if (isWithin(key, policiesRange)) transaction.put(key, value);
+    for (const [key, value] of this.#values) if (rangeContains(policiesRange, key)) transaction.put(key, value);
     for (const { info, tables, programs } of this.databases.values()) {
       schema.putDatabase(info);
       for (const program of programs?.values() ?? []) schema.putProgram(info, program);

@@ -14,8 +14,8 @@ import {
 } from '../../../base/index.ts';
 import { storedIds, type TableInfo, tableIdOfKey } from '../../../engine/index.ts';
 import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
+import { rangeContains } from '../../../tikv-lite/index.ts';
 import { decodeProgram, type ProgramInfo } from '../../statement/program-info.ts';
-import { isWithin } from './backed-up-schema.ts';
 import { type BinlogSettings, binlogSettingsKey, decodeBinlogSettings, encodeBinlogRecord } from './binlog-records.ts';
 import type { Catalog, SchemaEdit } from './catalog.ts';
 import { parseCounter } from './id-allocator.ts';
@@ -54,7 +54,7 @@ export function isSchemaKey(key: Key): boolean {
 function isKept(key: Key): boolean {
   if (key.startsWith(SERVICE)) return KEPT_SERVICE.some((prefix) => key.startsWith(prefix));
   if (key === schemaVersionKey || key === nextGlobalIdKey || key === oldestVersionKey) return false;
-  return !HISTORY.some((range) => isWithin(key, range));
+  return !HISTORY.some((range) => rangeContains(range, key));
 }
 
 /** Returns the last object id that the source cluster allocated, or undefined if `pairs` does not contain it. */
@@ -153,19 +153,21 @@ function withoutSpatialEntries(table: TableInfo): TableInfo {
 async function putAll(schema: SchemaEdit, pairs: readonly KvPair[], keepsSpatialEntries: boolean): Promise<void> {
   const { transaction } = schema;
   for (const prefix of KEPT_SERVICE) await clear(transaction, prefixRange(keyOf(prefix)));
-  const databases = pairs.filter(({ key }) => isWithin(key, databasesRange)).map(({ value }) => decodeDatabase(value));
+  const databases = pairs
+    .filter(({ key }) => rangeContains(databasesRange, key))
+    .map(({ value }) => decodeDatabase(value));
   const byId = new Map(databases.map((info) => [info.id as number, info]));
   for (const info of databases) schema.putDatabase(info);
   for (const { key, value } of pairs) {
     if (key === nextGlobalIdKey) schema.skipIds(parseCounter(value));
     if (key === binlogSettingsKey) await putLogSettings(transaction, decodeBinlogSettings(value));
-    if (!isKept(key) || isWithin(key, databasesRange)) continue;
+    if (!isKept(key) || rangeContains(databasesRange, key)) continue;
     const definition = definitionOf(key);
     const owner = definition?.kind === 'table' ? byId.get(definition.databaseId) : undefined;
     if (owner !== undefined) {
       const table = withTtlDisabled(decodeTable(owner.id, value));
       schema.putTable(owner, keepsSpatialEntries ? table : withoutSpatialEntries(table));
-    } else if (isWithin(key, programsRange)) {
+    } else if (rangeContains(programsRange, key)) {
       const program = decodeProgram(value);
       const home = byId.get(program.databaseId);
       if (home !== undefined) schema.putProgram(home, program);
