@@ -90,7 +90,7 @@ test('HIGH_NOT_PRECEDENCE gives NOT the precedence of !', () => {
   assert.equal(nested('NOT a BETWEEN 1 AND 2', { highNotPrecedence: true }), '(not a) between 1 and 2');
 });
 
-test('predicates and IS TRUE do not chain', () => {
+test('chains such as 1 IN (1) IN (1) and 1 IS TRUE = 1 are syntax errors', () => {
   assert.equal(near('SELECT 1 IN (1) IN (1)'), "near 'IN (1)' at line 1");
   assert.equal(near("SELECT 'a' LIKE 'b' + 'c'"), "near '+ 'c'' at line 1");
   assert.equal(near('SELECT 1 IS TRUE = 1'), "near '= 1' at line 1");

@@ -19,7 +19,7 @@ function reprinted(sql: string): void {
   assert.deepEqual(bare(parse(text), false), bare(statement, false), `${sql}\n${text}`);
 }
 
-test('printed queries and data manipulation parse to the same tree', () => {
+test('queries and DML keep their AST when printed and parsed again', () => {
   for (const sql of mysqlStatements()) reprinted(sql);
 });
 
@@ -91,7 +91,7 @@ const expressionText = fc.letrec<{ readonly expression: string }>((tie) => ({
   ),
 })).expression;
 
-test('printed expressions parse to the same tree', () => {
+test('expressions keep their AST when printed and parsed again', () => {
   fc.assert(
     fc.property(expressionText, (text) => {
       const tree = parseExpression(text);

@@ -48,7 +48,7 @@ test('a comment that is never closed is passed on, so that the server reports it
   assert.deepEqual(split('DO 1; /* DO 2;\nDO 3;'), ['DO 1', '/* DO 2;\nDO 3;']);
 });
 
-test('the items and their lines do not depend on how the input is divided', () => {
+test('a script yields the same statements and line numbers however its input is chunked', () => {
   const script = Buffer.from("DO 1--1;\r\n\n/* a\n*/ SELECT 'à;\n' AS là\\G DO 0\\c\nDO\n2\\g");
   const splitter = new ScriptSplitter();
   const items = [...[...script].flatMap((byte) => [...splitter.write(Uint8Array.of(byte))]), ...splitter.end()];
@@ -63,6 +63,6 @@ test('the items and their lines do not depend on how the input is divided', () =
   );
 });
 
-test('a file may be in UTF-16', () => {
+test('a script file in UTF-16 is decoded and split into statements', () => {
   assert.deepEqual(split(Buffer.from("\ufeffDO 'ü😀';\r\n", 'utf16le')), ["DO 'ü😀'"]);
 });

@@ -7,7 +7,7 @@ import { bare, mysqlStatements } from './support.ts';
 /** Texts of the source that trees hold as they were written. */
 const WORDING = new Set(['name', 'text', 'body', 'bodyText', 'parameterText', 'target']);
 
-test('every statement of the list parses', () => {
+test('the sample of each supported statement form parses without an error', () => {
   const statements = mysqlStatements();
   assert.ok(statements.length > 350);
   for (const sql of statements) {
@@ -17,7 +17,7 @@ test('every statement of the list parses', () => {
   }
 });
 
-test('keywords may be in lower case, and white space may be anything', () => {
+test('statements parse with lower-case keywords and any kind of white space', () => {
   for (const sql of mysqlStatements()) {
     if (/['"`@#]|--|\/\*|sql_tsi/i.test(sql)) continue;
     const spread = sql.replace(/ /g, '\n\t /* c */ ');
@@ -138,7 +138,7 @@ test('set operations: INTERSECT binds tighter, ORDER and LIMIT belong to the who
   assert.equal(nested.limit, undefined);
 });
 
-test('redundant parentheses leave no trace', () => {
+test('redundant parentheses do not change the AST', () => {
   const plain = bare(parse('SELECT 1 FROM t ORDER BY a LIMIT 1'));
   for (const sql of [
     '(SELECT 1 FROM t ORDER BY a LIMIT 1)',

@@ -25,7 +25,7 @@ test("error 1064 has MySQL's message and position", () => {
   assert.equal(near('ALTER TABLE t ENABLE x'), "near 'x' at line 1");
 });
 
-test('an empty statement is 1065', () => {
+test('an empty statement fails with error 1065', () => {
   for (const text of ['', '  ', ';', ' ; ;']) assert.equal(failure(text).errno, 1065, text);
 });
 
@@ -36,23 +36,23 @@ test('input that has only comments parses as a statement', () => {
   assert.equal(near('/* c */; select 1'), "near '; select 1' at line 1");
 });
 
-test('a question mark needs a statement that is prepared', () => {
+test('a ? placeholder is a syntax error outside a prepared statement', () => {
   const text = 'select 1 = ?';
   assert.equal(parse(text).kind, 'query');
   assert.throws(() => parse(text, { acceptsParameters: false }), /near '\?' at line 1/);
   assert.equal(near('select ?a'), "near '?a' at line 1");
 });
 
-test('a derived table without alias is 1248', () => {
+test('a derived table without an alias fails with error 1248', () => {
   assert.equal(failure('SELECT * FROM (SELECT 1)').errno, 1248);
   assert.equal(failure('SELECT * FROM (SELECT 1) WHERE 1').errno, 1248);
 });
 
-test('an unknown character set is 1115', () => {
+test('an unknown character set fails with error 1115', () => {
   assert.equal(failure('SET NAMES nonsense').errno, 1115);
 });
 
-test('outer joins need a condition', () => {
+test('an outer join without a join condition is a syntax error', () => {
   assert.equal(near('SELECT * FROM a LEFT JOIN b'), "near '' at line 1");
   assert.equal(near('SELECT * FROM a RIGHT JOIN b WHERE 1'), "near 'WHERE 1' at line 1");
 });

@@ -16,7 +16,7 @@ test('a suite that passes no test fails, although it exits with 0', () => {
     assert.deepEqual(outcomeOf(output, { hasSucceeded: true }), { passed: 0, failed: 1, skipped: [] });
 });
 
-test('the counts come from the output, and a bad exit status is a failure', () => {
+test('test counts are parsed from the output of a suite, and a non-zero exit status counts as a failure', () => {
   for (const output of ['2 passed, 0 failed\n', 'ℹ pass 2\nℹ fail 0\n', '--- PASS: A\n--- PASS: B\n']) {
     assert.deepEqual(outcomeOf(output, { hasSucceeded: true }), { passed: 2, failed: 0, skipped: [] });
     assert.equal(outcomeOf(output, { hasSucceeded: false }).failed, 1);
@@ -24,7 +24,7 @@ test('the counts come from the output, and a bad exit status is a failure', () =
   assert.deepEqual(outcomeOf('skipped: Sakila\n1 passed, 0 failed', { hasSucceeded: true }).skipped, ['Sakila']);
 });
 
-test('a pass is remembered until the sources change or the suite fails', (t) => {
+test('a passing suite result is cached until the sources change or the suite fails', (t) => {
   const root = mkdtempSync(join(tmpdir(), 'shoal-suites-'));
   t.after(() => rmSync(root, { recursive: true }));
   const git = (...args: string[]) =>

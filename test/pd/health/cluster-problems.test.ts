@@ -80,7 +80,7 @@ test('the worst problem determines the cluster health, and causes are listed fir
   assert.equal(idsText('region', [30, 2, 8, 9, 11, 12, 13]), 'regions 2, 8, 9, 11, 12 and 2 more');
 });
 
-test('the manual lists every condition, and the alerts use only those that PD exports', () => {
+test('the manual lists every health condition, and alert rules use only those that PD exports', () => {
   const docs = join(import.meta.dirname, '..', '..', '..', '..', 'docs');
   const page = readFileSync(join(docs, 'troubleshooting.md'), 'utf8');
   assert.deepEqual(

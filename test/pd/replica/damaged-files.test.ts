@@ -53,7 +53,7 @@ test('a member remembers its last vote or refuses to start, whichever file is da
   );
 });
 
-test('a journal that an older version has continued opens', async (context) => {
+test('a PD member can open its Raft log after an older version has appended to it', async (context) => {
   const { directory } = await runMember(context);
   const recordedEnd = readFileSync(join(directory, 'journal-end'));
   for (let life = 0; life < 3; life++) {
@@ -65,7 +65,7 @@ test('a journal that an older version has continued opens', async (context) => {
   }
 });
 
-test('a recovery rebuilds a member whose journal is incomplete', async (context) => {
+test('recovery rebuilds a PD member whose Raft log is incomplete', async (context) => {
   const { directory } = await runMember(context);
   writeFileSync(join(directory, 'journal-1'), '');
   await assert.rejects(open(directory), /--recover-from/);
@@ -74,7 +74,7 @@ test('a recovery rebuilds a member whose journal is incomplete', async (context)
   assert.equal((await open(directory)).rounds.length, 1);
 });
 
-test('the refusal of an intact directory does not advise removing anything', async (context) => {
+test('the error for a PD directory of a newer format does not advise deleting files', async (context) => {
   const { directory } = await runMember(context);
   const path = join(directory, 'member');
   writeFileSync(path, readFileSync(path, 'utf8').replace('"format":1', '"format":99'));

@@ -40,7 +40,7 @@ async function grownGroup(context: TestContext) {
   return { state, servers, finder, servedBy };
 }
 
-test('a call follows the leadership to a member that has joined since', async (context) => {
+test('a client request reaches a new PD leader that joined after the client connected', async (context) => {
   const { state, servedBy } = await grownGroup(context);
   state.leader = 1;
   assert.equal(await servedBy(), 2n);

@@ -28,7 +28,7 @@ test('one replica becomes three when stores join, and leaders and replicas sprea
   assert.ok(spreadOf(ids.map((id) => cluster.leadersOn(id))) <= 2, `led: ${ids.map((id) => cluster.leadersOn(id))}`);
 });
 
-test('a balanced cluster is left alone', async () => {
+test('PD schedules no moves in a balanced cluster', async () => {
   const world = new SimulatedWorld(2);
   const cluster = await SyntheticCluster.make(world, 6, swift);
   cluster.spread(120, () => [1, 2, 3]);
@@ -68,7 +68,7 @@ test('a removed store is drained, becomes a tombstone and cannot rejoin', async 
   await assert.rejects(cluster.addStore(3), /permanently removed/);
 });
 
-test('the limit of a store bounds how many peers it gets in a minute', async () => {
+test('the per-store rate limit caps how many replicas a store receives per minute', async () => {
   const world = new SimulatedWorld(5);
   const cluster = await SyntheticCluster.make(world, 3, { storeLimitPerMinute: 15 });
   cluster.spread(200, () => [1, 2, 3], 100 << 20);

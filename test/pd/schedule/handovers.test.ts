@@ -16,7 +16,7 @@ async function start(seed: number, leaderScheduleLimit: number): Promise<Synthet
 
 const leaders = (cluster: SyntheticCluster): readonly number[] => [1, 2, 3].map((id) => cluster.leadersOn(id));
 
-test('scatter transfers only a few leaders at a time', async () => {
+test('scattering regions over the stores transfers only a few leaders at a time', async () => {
   const cluster = await start(1, 0);
   const { world, driver } = cluster;
   await world.settle(driver.scatterRegions(cluster.regions.map(({ regionId }) => regionId)));

@@ -60,7 +60,7 @@ const clientsOn =
   (storeId, at) =>
     storeId === node && at > 0 ? 3 : 0;
 
-test('all leaders move to the node with the clients after two reports, and stay when the load pauses', async () => {
+test('leaders move to the node that clients use after two load reports, and stay when the load pauses', async () => {
   const { cluster, load, run } = await start({ requests: clientsOn(2) });
   await run(22);
   assert.equal(cluster.leadersOn(2), 30);
@@ -99,7 +99,7 @@ for (const [condition, [load, schedule]] of Object.entries(STILL)) {
   });
 }
 
-test('a light load attracts the leaders although the background tasks of the other nodes are busy', async () => {
+test('leaders move to a node with light client load despite busy background tasks on other nodes', async () => {
   const { cluster, run } = await start({ requests: (storeId, at) => (at === 0 ? 9 : Number(storeId === 2)) });
   await run(22);
   assert.equal(cluster.leadersOn(2), 30);
@@ -125,7 +125,7 @@ test('if the clients of each node use different regions, each node gets the lead
   );
 });
 
-test('a node whose leaders are evicted gets none for its clients', async () => {
+test('a node under leader eviction receives no leaders even if clients use it', async () => {
   const { cluster, run } = await start({ requests: clientsOn(2) }, { evictLeaderStores: [2 as StoreId] });
   await run(90);
   assert.deepEqual([cluster.leadersOn(2), cluster.instructions, cluster.driver.admin.pdHome], [0, 10, undefined]);
@@ -140,7 +140,7 @@ test('one of five nodes gets replicas of the regions that its clients use, and k
   assert.deepEqual([cluster.leadersOn(2), cluster.instructions], [30, instructions]);
 });
 
-test('regions that commit together gather on one store, and stay apart for ten minutes after a scatter', async () => {
+test('leaders of regions that share transactions move to one store, except for ten minutes after a scatter', async () => {
   const { cluster, leaders, run } = await start({ together: 6 });
   await run(40);
   assert.equal(new Set(leaders(6)).size, 1);

@@ -89,7 +89,7 @@ test('a load that fluctuates strongly is spread without ever more splits and mov
   );
 });
 
-test('stores that join a busy cluster get their share', async () => {
+test('stores that join a busy cluster receive their share of the load', async () => {
   const cluster = await loaded(3, 100);
   for (const stores of [6, 9]) {
     await cluster.world.run(MINUTE_MS);
@@ -162,7 +162,7 @@ test('a region of a saturated store is not split if the two-phase commits would 
   assert.match(await cluster.why(), /would cost more/);
 });
 
-test('a split that relieves a saturated store stays', async () => {
+test('a region split that takes load off a saturated store is not undone', async () => {
   const cluster = await measured(SATURATED);
   await cluster.world.run(5 * MINUTE_MS);
   assert.equal(new Set(cluster.regions.map((region) => cluster.leaderOf(region))).size, 2);

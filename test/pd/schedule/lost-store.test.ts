@@ -107,7 +107,7 @@ test('an operator whose target store is lost is cancelled without waiting for it
   assert.ok(await made.world.run(31_000, () => !made.driver.isScheduling(region.regionId)), 'not after ten minutes');
 });
 
-test('a removed store is drained without waiting for the region patrol', async () => {
+test('a removed store is drained without waiting for the periodic scan of all regions', async () => {
   const schedule = { ...swift, patrolBatch: 1, pausedSchedulers: ['balance-region', 'balance-leader'] as const };
   const made = await SyntheticCluster.make(new SimulatedWorld(9), 4, schedule);
   made.spread(600, (at) => [1, 2, at % 20 === 0 ? 4 : 3]);

@@ -36,7 +36,7 @@ function replacing(): { readonly operators: OperatorController; heard(info: Regi
   return { operators, heard: (info) => operators.advance(info, DEFAULT_SCHEDULE, 0)?.kind };
 }
 
-test('an operator continues through the epoch changes that its own steps cause', () => {
+test('a scheduling operator is not cancelled by region epoch changes that its own steps cause', () => {
   const { operators, heard } = replacing();
   const { regionId } = infoOf(5).region;
   const learner = aPeer(14, 4, 'learner');

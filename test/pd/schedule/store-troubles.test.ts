@@ -57,7 +57,7 @@ test('a store with a full disk receives no leaders until it has recovered', asyn
   assert.ok(await cluster.world.run(12 * HEARTBEAT_MS, () => cluster.leadersOn(3) > 0));
 });
 
-test('a silent store is unreachable, unless another store reports that it only lacks PD', async () => {
+test('a store without heartbeats counts as unreachable, unless a peer reports that only its link to PD is down', async () => {
   const cluster = await clusterOf(3);
   cluster.kill(3);
   await cluster.world.run(3 * HEARTBEAT_MS);
@@ -67,7 +67,7 @@ test('a silent store is unreachable, unless another store reports that it only l
   assert.deepEqual(await shown(cluster, 3), ['disconnected', 'no-pd']);
 });
 
-test('a diverged leader is rebuilt on its own store, but not while another replica is missing', async () => {
+test('a leader replica with diverged data is rebuilt on the same store, unless another replica is down', async () => {
   for (const isAnotherMissing of [false, true]) {
     const cluster = await clusterOf(3);
     const [region] = cluster.regions;
@@ -85,7 +85,7 @@ test('a diverged leader is rebuilt on its own store, but not while another repli
   }
 });
 
-test('two known stores swap their addresses, and a running store keeps its own', async () => {
+test('two registered stores can swap addresses, but none can take the address of a running store', async () => {
   const cluster = await clusterOf(3);
   const { driver, world } = cluster;
   const move = (id: number, to: number): Promise<void> =>
@@ -102,7 +102,7 @@ test('two known stores swap their addresses, and a running store keeps its own',
   await assert.rejects(move(2, 1), /store 1 is running at store-1:20160/);
 });
 
-test('a known store takes the address of a disconnected one, which can return elsewhere', async () => {
+test('a store can take the address of a disconnected store, which can later rejoin at another address', async () => {
   const cluster = await clusterOf(3);
   const { driver, world } = cluster;
   cluster.kill(3);

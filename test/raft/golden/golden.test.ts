@@ -23,7 +23,7 @@ test('the golden file runner reports a mismatch with its line, expected and actu
   ]);
 });
 
-test('structural mode disregards log lines, and output that consists of them alone equals ok', () => {
+test('structural comparison of golden files ignores log lines, and treats log-only output as "ok"', () => {
   const text = 'add-nodes 1 voters=(1) index=3\n----\nok\n\ncampaign 1\n----\nINFO something else\n';
   assert.deepEqual(runFile(text, 'interaction', 'structural'), []);
   assert.equal(runFile(text, 'interaction', 'exact').length, 2);

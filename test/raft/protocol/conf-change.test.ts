@@ -84,7 +84,7 @@ test('with disableConfChangeValidation, a second pending conf change is appended
   assert.deepEqual(types, ['EntryConfChangeV2', 'EntryConfChangeV2']);
 });
 
-test('an automatic joint change is left by the leader itself as soon as it is applied', () => {
+test('the leader exits an automatic joint configuration as soon as it is applied', () => {
   const peer = lead();
   peer.node.proposeConfChange(change('JointImplicit', 'l2'));
   for (let i = 0; i < 10 && peer.node.hasReady(); i++) {
@@ -102,7 +102,7 @@ test('an automatic joint change is left by the leader itself as soon as it is ap
   assert.deepEqual([...config.learners], [2]);
 });
 
-test('an explicit joint change stays until an empty one is applied', () => {
+test('an explicit joint configuration lasts until an empty conf change is applied', () => {
   const { node } = lead();
   const joint = node.applyConfChange(change('JointExplicit', 'v2 v3 l1'));
   assert.deepEqual(joint, { voters: [2, 3], votersOutgoing: [1], learners: [], learnersNext: [1], autoLeave: false });

@@ -6,7 +6,7 @@ function readsOf(net: Net, id: number): readonly string[] {
   return net.peer(id).reads.map(({ index, requestContext }) => `${textOf(requestContext)}@${index}`);
 }
 
-test('a safe read waits for a quorum of heartbeats', () => {
+test('a ReadIndex request is confirmed only after a quorum acknowledges a heartbeat', () => {
   const net = new Net(3);
   net.elect(1);
   net.drops = (message) => message.type === 'MsgHeartbeatResp';

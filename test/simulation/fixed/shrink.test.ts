@@ -23,7 +23,7 @@ function run(plan: RunPlan): Promise<Outcome> {
   });
 }
 
-test('a failing plan shrinks to the two faults that matter', async () => {
+test('a failing fault schedule is minimized to the two faults that cause the failure', async () => {
   const plan: RunPlan = { seed: 1, seconds: 60, faults: planFaults(1, 60, KINDS, 500) };
   const outcome = await run(plan);
   assert.ok(plan.faults.length > 100 && outcome.failure !== undefined, 'the plan fails');
@@ -40,7 +40,7 @@ test('failures that differ only in numbers and stack trace have the same symptom
   assert.notEqual(symptomOf('no progress'), symptomOf('T7 read'));
 });
 
-test('the same seed plans the same faults', () => {
+test('the same seed generates the same fault schedule', () => {
   assert.deepEqual(planFaults(5, 30, KINDS, 900), planFaults(5, 30, KINDS, 900));
   assert.notDeepEqual(planFaults(5, 30, KINDS, 900), planFaults(6, 30, KINDS, 900));
 });

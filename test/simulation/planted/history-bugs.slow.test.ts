@@ -45,11 +45,11 @@ test('without injected bugs, GC keeps the versions that readers, backups and a b
   for (const mark of ['transfer', 'copying ALTER', 'long reader', 'late backup']) assert.ok(marks.has(mark), mark);
 });
 
-test('the simulation detects a backup that loses a table whose old range was destroyed by age alone', async () => {
+test('the simulation detects a table missing from a backup when GC deletes old key ranges by age alone', async () => {
   assert.match(await failureOf('backup', { storage: destroysByAge }), /a backup lacks/);
 });
 
-test('the simulation detects a binlog that loses rows whose range was destroyed by age alone', async () => {
+test('the simulation detects rows missing from the binlog when GC deletes old key ranges by age alone', async () => {
   assert.match(await failureOf('binlog', { storage: destroysByAge }), /only in the table|the log changes|has no row/);
 });
 

@@ -133,7 +133,7 @@ const failures: readonly (readonly [string, number, string, RegExp])[] = [
 ];
 
 for (const [sql, errno, sqlState, message] of failures) {
-  test(`error ${errno} for ${sql.slice(0, 60)}`, async () => {
+  test(`mysql2 receives error ${errno} for ${sql.slice(0, 60)}`, async () => {
     await assert.rejects(connection.query(sql), (error: MysqlError) => {
       assert.equal(error.errno, errno);
       assert.equal(error.sqlState, sqlState);

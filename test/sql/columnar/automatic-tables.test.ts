@@ -19,7 +19,7 @@ function read(automatic: AutomaticTables, ids: readonly number[], times: number,
 }
 
 describe('the choice of tables for automatic columnar replicas', () => {
-  it('a table qualifies after several full scans in a short time', () => {
+  it('a table qualifies for an automatic columnar replica after several full scans in a short time', () => {
     const automatic = tables();
     read(automatic, [SALES], 4);
     assert.equal(automatic.begin(SALES, { rows, columns: 8 }, 4000), false);
@@ -28,19 +28,19 @@ describe('the choice of tables for automatic columnar replicas', () => {
     assert.match(automatic.reasonOf(SALES) ?? '', /read 59\d+ rows lately, the table has about 1000000/);
   });
 
-  it('a table does not qualify if its full scans are far apart', () => {
+  it('a table gets no automatic columnar replica if its full scans are far apart in time', () => {
     const automatic = tables();
     for (let i = 0; i < 50; i++) automatic.note({ tables: [SALES], rows }, i * 20 * MINUTE_MS);
     assert.equal(automatic.begin(SALES, { rows, columns: 8 }, 49 * 20 * MINUTE_MS), false);
   });
 
-  it('a small table qualifies if it is joined with a large one', () => {
+  it('a small table qualifies for an automatic columnar replica if it is joined with a large one', () => {
     const automatic = tables();
     read(automatic, [SALES, ITEMS], 6);
     assert.equal(automatic.begin(ITEMS, { rows: 25, columns: 3 }, 6000), true);
   });
 
-  it('a table is rejected if its estimated replica size exceeds the budget', () => {
+  it('a table gets no automatic columnar replica if the estimated size exceeds the budget', () => {
     const automatic = tables();
     read(automatic, [LOGS], 600);
     assert.equal(automatic.begin(LOGS, { rows: 20 * rows, columns: 8 }, 600_000), false);

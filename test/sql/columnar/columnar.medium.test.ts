@@ -83,7 +83,7 @@ describe('the columnar engine', () => {
   ];
 
   for (const sql of queries) {
-    it(`returns the same result as the row store: ${sql}`, async () => {
+    it(`a columnar query returns the same result as the row store: ${sql}`, async () => {
       const { queries: answered = 0 } = server.sql.columnar?.queries ?? {};
       assert.ok((await answerOf(client, sql)).length > 0);
       assert.equal(server.sql.columnar?.queries.queries, answered + 1);
@@ -117,7 +117,7 @@ describe('the columnar engine', () => {
     await client.query('set tidb_isolation_read_engines = default');
   });
 
-  it('is chosen by a hint, or automatically for queries over many rows', async () => {
+  it('the columnar engine is chosen by a hint, or automatically for queries over many rows', async () => {
     const engineOf = async (sql: string): Promise<boolean> => {
       const lines = await rowsOf(client, `explain format=brief ${sql}`);
       return lines.some(({ task }) => task === 'mpp[tiflash]');
@@ -189,7 +189,7 @@ describe('the columnar engine', () => {
     await client.query('set tidb_isolation_read_engines = default');
   });
 
-  it('leaves a historical read of a dropped column to the row store', async () => {
+  it('a historical read of a dropped column falls back to the row store', async () => {
     await client.query('create table past (id int primary key, gone int, kept int)');
     await client.query('insert into past values (1, 10, 1)');
     await client.query('alter table past set tiflash replica 1');

@@ -35,7 +35,7 @@ describe('columnar replicas of changing tables', () => {
     await untilAvailable(client);
   });
 
-  it('give a consistent snapshot across tables during concurrent writes', async () => {
+  it('columnar replicas give a consistent snapshot across tables during concurrent writes', async () => {
     let isOver = false;
     const write = async (seed: number): Promise<number> => {
       const random = new SeededRandom(seed);
@@ -84,7 +84,7 @@ describe('columnar replicas of changing tables', () => {
     assert.deepEqual(server.failures, []);
   });
 
-  it('stay correct across DDL on their tables', async () => {
+  it('columnar replicas stay correct across DDL on their tables', async () => {
     await client.query('alter table account add column note varchar(20) default "none", add column rank_ int');
     await client.query('insert into account values (1000, "new", 5, "some", 3)');
     await answerOf(client, 'select note, count(*) as n, sum(rank_) as r from account group by note');
@@ -107,7 +107,7 @@ describe('columnar replicas of changing tables', () => {
     await client.query('set tidb_isolation_read_engines = default');
   });
 
-  it('are rebuilt when their process dies, while the row store serves the queries', async () => {
+  it('columnar replicas are rebuilt when their process dies, while the row store serves the queries', async () => {
     await client.query('insert into log select a.id, b.id from account a, account b where b.id < 10');
     const large =
       'select /*+ read_from_storage(tiflash[a], tiflash[b]) */ count(*) as n, sum(a.b) as s from log a join log b on a.a = b.b where a.a < 5';
@@ -120,7 +120,7 @@ describe('columnar replicas of changing tables', () => {
     assert.deepEqual(await answerOf(client, large), expected);
   });
 
-  it('fail above their memory quota, and queries fall back to the row store', async () => {
+  it('columnar replicas fail above their memory quota, and queries fall back to the row store', async () => {
     const small = await startColumnarServer(undefined, { copiesMegabytes: 2, directory: undefined, isInMemory: true });
     try {
       const other = await small.connect();
@@ -142,7 +142,7 @@ describe('columnar replicas of changing tables', () => {
     }
   });
 
-  it('resume from their files after a restart, and are rebuilt if the files are damaged', async () => {
+  it('columnar replicas resume from their files after a restart, and are rebuilt if the files are damaged', async () => {
     await client.query(
       `create table other (a varchar(20) primary key, b bigint, c json, d datetime(6), e text, f decimal(30,10))`,
     );

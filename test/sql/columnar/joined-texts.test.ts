@@ -5,7 +5,7 @@ import { JoinedTexts, TextConstant } from '../../../sql/columnar/compute/text/jo
 import { TextColumn } from '../../../sql/columnar/compute/text/text-column.ts';
 import { Dictionary } from '../../../sql/columnar/storage/dictionary.ts';
 
-test('ids of a string dictionary that grows during a query do not collide with those of the next, at any depth', () => {
+test('concatenated string dictionaries keep distinct ids when one grows during a query, also when nested', () => {
   const dictionary = new Dictionary();
   for (const text of ['a', 'b']) dictionary.codeOf(text);
   const column = new TextColumn({ id: 1, type: fieldTypes.varchar(9) } as ColumnInfo, [], dictionary, true);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { openMemoryStore } from '../support/memory-store.ts';
 import { answerOf, startColumnarServer, untilAvailable } from './columnar-server.ts';
 
-test('a columnar replica does not mistake the statement-order record of a row for its deletion', async (t) => {
+test('a columnar replica does not treat binlog ordering metadata of a row as a deletion of that row', async (t) => {
   const server = await startColumnarServer(await openMemoryStore({ recordsOrder: true }));
   t.after(() => server.close());
   const client = await server.connect();

@@ -67,7 +67,7 @@ test('a scan reads only the partitions that its conditions and its PARTITION cla
   await client.query('set tidb_isolation_read_engines = default');
 });
 
-test('a replica follows rows that move and every change of partitions', async () => {
+test('a columnar replica stays correct when rows move between partitions and after partition DDL', async () => {
   await create(client, 't', RANGES);
   await create(client, 'plain', '');
   await client.query('delete from plain where day >= 10 or id < 30');

@@ -106,7 +106,7 @@ test('a shared CTE is buffered only if it has far fewer rows than it reads', asy
   );
 });
 
-test('facts are grouped by their keys before they are joined with the strings of a dimension', async () => {
+test('a fact table is aggregated by its keys before the join with the string columns of a dimension table', async () => {
   for (const groups of ['b.name', 'b.name, day < 1100', 'r.name, b.name with rollup']) {
     const plan = await planOf(`select b.name, count(*), count(amount), sum(amount * 3 / 7), avg(amount), min(s.id),
       max(b.id) from sale s, buyer b, region r where s.buyer = b.id and b.region = r.id group by ${groups}`);

@@ -48,7 +48,7 @@ for (const directory of [DIRECTORY, undefined]) {
   });
 }
 
-test('damage that a thread finds makes the owner rebuild the replica', async () => {
+test('a columnar replica is rebuilt when a query thread finds corrupt data in it', async () => {
   const { disk, fed, receiver, post } = await withThread(DIRECTORY);
   await disk.remove((await fed.paths())[0]!);
   assert.throws(() => rowsOf(receiver.open(post()), table), SegmentDamaged);

@@ -177,7 +177,7 @@ test('a replica file is not deleted while a query may still read it', async () =
   assert.deepEqual(await fed.paths(), []);
 });
 
-test('the acknowledgement of a load waits while the disk is behind', async () => {
+test('loading a columnar replica is throttled while its disk writes lag', async () => {
   const { disk, cutAfter } = diskWithSwitch(new SeededRandom(1));
   const fed = new FedReplica(disk, table, { blockRows: 500, limitBytes: 100_000 });
   const stalled = cutAfter(0);

@@ -34,7 +34,7 @@ async function segmentsIn(directory: string): Promise<string[]> {
   return names.filter((name) => name.endsWith('.segment')).map((name) => join(directory, name));
 }
 
-test('a replica above its quota follows changes, and repairs itself after damage', async (t) => {
+test('a columnar replica larger than its memory quota applies changes, and recovers from corrupt files', async (t) => {
   const server = await startColumnarServer(undefined, { copiesMegabytes: 1 });
   t.after(() => server.close());
   const client = await fill(server);

@@ -30,12 +30,12 @@ describe('three columnar nodes', () => {
     while ((await rowsOf(client, there)).length > 0) await pause(realEnv.timers, 20);
   }
 
-  it('return the same results as the row store with batches of two rows', async () => {
+  it('columnar nodes return the same results as the row store with batches of two rows', async () => {
     for (const sql of QUERIES) await answerOf(client, sql);
     assert.deepEqual(server.failures, []);
   });
 
-  it('never see part of a transaction during concurrent writes', async () => {
+  it('queries on columnar nodes never see part of a transaction during concurrent writes', async () => {
     await client.query('create table account (id int primary key, balance int)');
     const rows = Array.from({ length: 60 }, (_, id) => `(${id}, 100)`);
     await client.query(`insert into account values ${rows.join()}`);
@@ -61,7 +61,7 @@ describe('three columnar nodes', () => {
     await writing;
   });
 
-  it('stop a query on KILL QUERY, and serve the next one', async () => {
+  it('columnar nodes stop a query on KILL QUERY, and serve the next one', async () => {
     const victim = await server.connect({ database: 'd' });
     await victim.query("set tidb_isolation_read_engines = 'tiflash'");
     const [[{ id }]] = (await victim.query('select connection_id() as id')) as unknown as [[{ id: number }]];
@@ -74,7 +74,7 @@ describe('three columnar nodes', () => {
     await answerOf(client, 'select count(*) as n from item');
   });
 
-  it('fall back to the row store while one is lost, or fail with error 1815 if only tiflash is allowed', async () => {
+  it('with a columnar node down, queries use the row store, or fail with 1815 if only tiflash is allowed', async () => {
     const sql = 'select /*+ read_from_storage(tiflash[item]) */ count(*) as n, sum(price) as s from item';
     const expected = await answerOf(client, sql);
     const node = server.links.nodes.get(LOST)!;
@@ -91,7 +91,7 @@ describe('three columnar nodes', () => {
     assert.deepEqual(await answerOf(client, sql), expected);
   });
 
-  it('redistribute the rows when a fourth node joins', async () => {
+  it('three columnar nodes redistribute the rows when a fourth node joins', async () => {
     await server.join('node-4:1');
     await untilMissing();
     await untilAvailable(client);

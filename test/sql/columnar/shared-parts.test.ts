@@ -42,7 +42,7 @@ test('requests during and after a shared computation get its result, even if the
   assert.equal(runs.length, 1);
 });
 
-test('a waiting request takes over from a cancelled one, and shares a failure', (context) => {
+test('a request waiting for a shared computation takes over if it is cancelled, and fails if it fails', (context) => {
   const { runs, request } = sharing(context);
   const [first, second, third, gone] = [request(), request(), request(), request()];
   gone.stop();
@@ -53,7 +53,7 @@ test('a waiting request takes over from a cancelled one, and shares a failure', 
   assert.deepEqual([second.received, third.received, gone.received], [['lost'], ['lost'], []]);
 });
 
-test('a large result is computed for each request, with backpressure', (context) => {
+test('a result too large to share is computed separately for each request, with backpressure', (context) => {
   const { runs, request } = sharing(context);
   request(true);
   const second = request();

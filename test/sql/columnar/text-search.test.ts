@@ -34,7 +34,7 @@ function* cases(): Generator<{ type: FieldType; texts: string[]; list: TextList;
   }
 }
 
-test('LIKE on bytes agrees with the engine, for one entry and for all at once', () => {
+test('LIKE on encoded strings matches the row engine, for one dictionary entry and for a whole dictionary', () => {
   let decided = 0;
   for (const { type, texts, list, pick } of cases()) {
     for (const template of ['%x%', '%x%', '%x%', '%x%x%', 'x%', '%x', 'x', '_x%x', '%x_x%']) {

@@ -81,7 +81,7 @@ test('three threads return the same results and warning counts as the row store'
   }
 });
 
-test('the threads see changes, new columns and new strings', async () => {
+test('parallel query threads see changed rows, new columns and new strings', async () => {
   const text = 'select count(*), min(id), sum(price) from sale group by word';
   for (const change of [
     'delete from sale where id % 17 = 0',
@@ -110,7 +110,7 @@ test('tidb_max_tiflash_threads lowers the number of threads', async () => {
   await sql.query('set tidb_max_tiflash_threads = default');
 });
 
-test('an error or a time limit stops all threads, and the next query has them again', async () => {
+test('an error or a time limit stops all query threads, and the next query runs in parallel again', async () => {
   await sql.query("set tidb_isolation_read_engines = 'tiflash'");
   await assert.rejects(sql.query('select max(buyer * buyer) from sale'), { errno: 1690 });
   const endless = `select /*+ max_execution_time(100) */ max(a.price + b.price + c.price + e.price) from sale as a

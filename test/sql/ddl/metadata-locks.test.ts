@@ -108,7 +108,7 @@ test('KILL ends a schema change that waits for a transaction, and the table stay
   await changer.query('DROP TABLE k');
 });
 
-test('a change that waited behind TRUNCATE waits for the writers of the emptied table', async () => {
+test('DDL that was queued behind TRUNCATE waits for transactions that write to the truncated table', async () => {
   await writer.query('CREATE TABLE beside (id INT PRIMARY KEY)');
   await writer.query('CREATE TABLE emptied (id INT PRIMARY KEY)');
   const [holder, dropper] = await Promise.all([server.connect({ database: 'd' }), server.connect({ database: 'd' })]);

@@ -37,12 +37,12 @@ async function assertBackfilled(rows: (sql: string) => Promise<readonly string[]
   );
 }
 
-test('the indexes of an old snapshot are backfilled', { timeout: 120_000 }, async () => {
+test('spatial indexes in a snapshot of an older version are backfilled', { timeout: 120_000 }, async () => {
   await using db = await Shoal.create({ from: await Snapshot.load(join(files, 'geo.snapshot')) });
   await assertBackfilled(async (sql) => (await db.query(sql)).rows.map((row) => Object.values(row).join(' ')));
 });
 
-test('the indexes of an old backup are backfilled, which is not logged', { timeout: 120_000 }, async () => {
+test('spatial indexes in a backup of an older version are backfilled without a binlog entry', { timeout: 120_000 }, async () => {
   await using server = await openBackedServer(realEnv.disk, '22222222-2222-2222-2222-222222222222');
   await server.rows(`RESTORE DATABASE * FROM 'local://${join(files, 'backup')}'`);
   await assertBackfilled((sql) => server.rows(sql));

@@ -130,7 +130,7 @@ test('the backfill indexes NULL and integers of every size and sign', async () =
   }
 });
 
-test('a unique index that finds duplicates leaves nothing behind', async () => {
+test('ADD UNIQUE INDEX that fails on duplicates leaves no partial index', async () => {
   await makeTable('b');
   await changer.query('UPDATE b SET v = 14 WHERE id = 1199');
   await assert.rejects(changer.query('ALTER TABLE b ADD UNIQUE by_v (v)'), /Duplicate entry '14' for key 'b.by_v'/);

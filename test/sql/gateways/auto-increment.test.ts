@@ -59,7 +59,7 @@ test("inserting many ids from another gateway's range takes few requests, and id
   gateways.a.storage.release();
 });
 
-test('a gateway that was evicted while it was asked to skip an id drops its range', async () => {
+test('a stalled gateway discards its AUTO_INCREMENT range if another gateway has inserted an id from it', async () => {
   await create('evicted');
   await generate(left, 'evicted');
   gateways.a.storage.hold();
@@ -69,7 +69,7 @@ test('a gateway that was evicted while it was asked to skip an id drops its rang
   assert.ok((await generate(left, 'evicted')) > 2);
 });
 
-test('a gateway that shuts down does not return a range in which another one has stored an id', async () => {
+test('at shutdown, a gateway does not release an AUTO_INCREMENT range that holds an id inserted elsewhere', async () => {
   await create('returned');
   const third = await gateways.open('gateway-c');
   const session = third.session();

@@ -51,7 +51,7 @@ test('an idle gateway sends at most two requests a second and keeps its lease', 
   assert.equal(b.requests(), idle, 'a timestamp needs no renewal');
 });
 
-test('an idle gateway follows DDL, locks, KILL and accounts sooner than it would poll', async () => {
+test('an idle gateway is notified of DDL, locks, KILL and account changes before its next poll', async () => {
   const { world, b, timed, hasAccount } = await openIdleGateways({ hasNotices: true });
   const statements = ['CREATE TABLE d.t (a INT)', 'LOCK TABLES d.t WRITE', 'UNLOCK TABLES', `KILL QUERY ${b.id}`];
   for (const sql of [...statements, 'DROP TABLE d.t']) {

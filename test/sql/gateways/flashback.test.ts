@@ -13,7 +13,7 @@ async function run(session: GatewaySession, script: string): Promise<readonly st
 const TABLE =
   'CREATE DATABASE d; CREATE TABLE d.t (id INT PRIMARY KEY AUTO_INCREMENT, v INT); INSERT INTO d.t (v) VALUES (1)';
 
-test('both gateways use a recovered table, and only one of two flashbacks gets it', async () => {
+test('both gateways can use a recovered table, and only one of two FLASHBACK statements for it succeeds', async () => {
   const { world, a, b, close } = await openTwoGateways();
   const [left, right] = [a.session(), b.session()];
   await run(left, TABLE);

@@ -104,7 +104,7 @@ test('autocommit statements that race leave no orphan, and are retried instead o
   assert.deepEqual([...seen].sort(), [',1451', '1452,']);
 });
 
-test('a statement or a savepoint that is rolled back leaves no condition for the commit', async () => {
+test('foreign key checks of a rolled-back statement or savepoint do not make the commit fail', async () => {
   await expect('', a, 'INSERT INTO line VALUES (1, 1)');
   await expect(1451, a, 'BEGIN', "INSERT INTO product VALUES (3, 'c', 0)", 'DELETE FROM product WHERE id = 1');
   await expect('', a, 'DELETE IGNORE FROM product WHERE id = 1');
@@ -113,7 +113,7 @@ test('a statement or a savepoint that is rolled back leaves no condition for the
   await expect('1 3', a, 'COMMIT', 'SELECT id FROM product ORDER BY id');
 });
 
-test('a key that changes only its spelling keeps a child that already has the new one', async () => {
+test('changing only the letter case of a parent key succeeds if a child row already has the new case', async () => {
   await expect('', a, "INSERT INTO label VALUES (1, 'A')", "UPDATE product SET code = 'A' WHERE id = 1");
 });
 
@@ -142,13 +142,13 @@ test('the second FOR SHARE reader of a row fails at commit with 1213 if the row 
   await expect(1213, b, 'INSERT INTO line VALUES (1, 2)', 'COMMIT');
 });
 
-test('a shared lock that was upgraded excludes readers', async () => {
+test('a shared lock that was upgraded to exclusive blocks locking reads', async () => {
   await expect('', a, 'BEGIN', 'SELECT stock FROM product FOR SHARE', 'UPDATE product SET stock = 1');
   await expect(3572, b, 'SELECT stock FROM product WHERE id = 2 FOR SHARE NOWAIT');
   await expect('1', a, 'COMMIT', 'SELECT stock FROM product WHERE id = 2');
 });
 
-test('a change that a transaction has seen fails its commit even if it was reverted', async () => {
+test('COMMIT fails with 1213 if the transaction saw a phantom row, even if that row was deleted again', async () => {
   const count = 'SELECT COUNT(*) FROM product WHERE id > 5 FOR UPDATE';
   await expect('0', a, 'BEGIN', count);
   await expect('', b, "INSERT INTO product VALUES (6, 'f', 0)");
@@ -157,7 +157,7 @@ test('a change that a transaction has seen fails its commit even if it was rever
   await expect(1213, a, 'INSERT INTO line VALUES (1, 1)', 'COMMIT');
 });
 
-test('a waiter renews its request without first checking the holder, so that TiKV does not forget it for long', async (t) => {
+test('a lock request that times out on TiKV is sent again before the status of the lock holder is checked', async (t) => {
   await expect('', a, 'BEGIN', 'UPDATE product SET stock = 1 WHERE id = 1');
   const updated = await waiting(b, 'UPDATE product SET stock = 2 WHERE id = 1');
   const calls: string[] = [];

@@ -36,7 +36,7 @@ async function startFilling() {
   return { ...gateways, finish };
 }
 
-test('the rows of an unpublished table are kept while its gateway runs', async () => {
+test('the rows of a table that is being filled and is not yet visible are kept while its gateway runs', async () => {
   const { world, b, finish, close } = await startFilling();
   await world.run(70_000);
   await finish();

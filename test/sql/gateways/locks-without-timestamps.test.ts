@@ -12,7 +12,7 @@ const SETUP = [
 ];
 
 for (const level of ['REPEATABLE READ', 'READ COMMITTED'])
-  test(`under ${level}, statements by key see newer rows and run once`, async () => {
+  test(`under ${level}, writes and locking reads by primary key see newer commits without a retry`, async () => {
     const stores = await Stores.open({ seed: 1, stores: 1 });
     const { session, other } = await openGateway(stores, stores.client(), SETUP);
     const query = async (sql: string, on = session) => (await stores.world.settle(run(on, sql))).resultRows.join(' ');

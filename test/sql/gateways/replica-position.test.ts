@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { openTwoGateways } from './two-gateways.ts';
 
-test('a gateway that reports a position has the schema of that position', async (t) => {
+test('a gateway that reports a replication position already sees the DDL up to that position', async (t) => {
   const { world, a, b, close } = await openTwoGateways();
   t.after(close);
   const [applier, client] = [a.session(), b.session()];

@@ -150,7 +150,7 @@ const IRREGULAR: Readonly<Record<string, string>> = {
 for (const [name, sql] of Object.entries(IRREGULAR))
   test(`${name} has the same effects as without batching`, async () => void (await compare(sql, true)));
 
-test('keys that were locked ahead but not used are free after the statement', async () => {
+test('keys that a batched upsert locked in advance but did not write are unlocked after the statement', async () => {
   await cluster('BEGIN');
   await cluster(`INSERT INTO kv VALUES ${rows(20, (i) => `${i}, ${i + 200}, 1`)} ON DUPLICATE KEY UPDATE v = 1`);
   await stores.world.settle(other('SET innodb_lock_wait_timeout = 1'));
@@ -159,7 +159,7 @@ test('keys that were locked ahead but not used are free after the statement', as
   await cluster('DELETE FROM kv WHERE id = 500');
 });
 
-test('a statement that waits holds no locks of later rows', async () => {
+test('a multi-row statement that waits for a row lock holds no locks on its later rows', async () => {
   const { world } = stores;
   await cluster('BEGIN');
   await cluster('SELECT * FROM kv WHERE id = 5 FOR UPDATE');

@@ -60,7 +60,7 @@ async function roundTrips(isTikv: boolean): Promise<readonly number[]> {
   return counts;
 }
 
-test('ordinary transactions need the listed round trips on both kinds of stores', async () => {
+test('common transactions take the expected number of round trips on Shoal stores and on TiKV', async () => {
   const [own, tikv] = [await roundTrips(false), await roundTrips(true)];
   assert.deepEqual(
     TRANSACTIONS.map(([, , sql], i) => [own[i], tikv[i], sql]),

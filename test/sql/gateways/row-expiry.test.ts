@@ -137,7 +137,7 @@ test('a change of the TTL cancels the job', async (t) => {
   assert.deepEqual(states, ['cancelled', 'finished', 'cancelled', 'running']);
 });
 
-test('variables pause the jobs, and the status table says why', async (t) => {
+test('system variables can pause TTL jobs, and the TTL status table shows the reason', async (t) => {
   const { world, rows, run, open: openGateway } = await open(t);
   await run(
     'SET GLOBAL tidb_ttl_job_enable = OFF',

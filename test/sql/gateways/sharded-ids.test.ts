@@ -11,7 +11,7 @@ import { Stores } from '../../tikv-lite/client/stores.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 import { openTwoGateways } from './two-gateways.ts';
 
-test('transactions use all shards, each uses one, and gateways never generate the same counter value', async () => {
+test('generated ids use one shard per transaction and all shards overall, and gateways never repeat a counter', async () => {
   const gateways = await openTwoGateways();
   const sessions = [gateways.a.session(), gateways.b.session()] as const;
   const [session] = sessions;
@@ -55,7 +55,7 @@ test('AUTO_RANDOM and SHARD_ROW_ID_BITS have no effect while a gateway does not 
   await gateways.close();
 });
 
-test('the options that an earlier version stored and ignored still have no effect', async () => {
+test('id sharding options that an earlier version stored but ignored still have no effect', async () => {
   const gateways = await openTwoGateways();
   const { a, world } = gateways;
   const session = a.session();

@@ -22,7 +22,7 @@ const OLD_GATEWAY = encodeGateway({
   featureVersion: FEATURES['spatial-entries'] - 1,
 });
 
-test('the backfill waits for the last old gateway, and keeps the definition and the rows', async () => {
+test('spatial index backfill waits until no older gateway runs, and keeps the table definition and rows', async () => {
   const gateways = await openTwoGateways();
   const { a, b, world } = gateways;
   const register = (value: Buffer | undefined): Promise<void> =>

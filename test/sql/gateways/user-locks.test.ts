@@ -130,7 +130,7 @@ test('cluster_processlist shows the connections of all gateways', () =>
     assert.equal((await left.query('SELECT id FROM information_schema.processlist')).length, 1);
   }));
 
-test('the connection that closes a cycle of waits across gateways gets 3058 and keeps its locks', () =>
+test('the connection that completes a GET_LOCK deadlock across gateways gets error 3058 and keeps its locks', () =>
   withGateways(async ({ world, a, b }) => {
     const [first, second, third] = [a.session(), b.session(), b.session()];
     for (const [at, session] of [first, second, third].entries()) await session.query(`SELECT GET_LOCK('l${at}', 0)`);
@@ -147,7 +147,7 @@ test('the connection that closes a cycle of waits across gateways gets 3058 and 
     assert.deepEqual(await world.settle(secondWaits), [['1']]);
   }));
 
-test('of two connections that close a cycle at the same time, only one gets 3058', () =>
+test('if two connections complete a GET_LOCK deadlock at the same time, only one gets error 3058', () =>
   withGateways(async ({ world, a, b }) => {
     const sessions = [a.session(), b.session()];
     for (const [at, session] of sessions.entries()) await session.query(`SELECT GET_LOCK('l${at}', 0)`);

@@ -182,7 +182,7 @@ test('a deadlock rolls the transaction back, and it cannot be prepared or go on'
   await close();
 });
 
-test('an attached transaction is durable too, and takes its temporary tables along', async () => {
+test('a prepared XA transaction that stays attached to its session covers temporary tables and survives a disconnect', async () => {
   const { a, one, other, close } = await open();
   await one.query('CREATE TEMPORARY TABLE d.own (id INT)');
   for (const verb of ['ROLLBACK', 'COMMIT']) {

@@ -24,7 +24,7 @@ describe('a query worker process', () => {
 
   after(() => server.close());
 
-  it('returns results over the text and the binary protocol', async () => {
+  it('a query worker returns results over the text and the binary protocol', async () => {
     const sql = 'select k, count(*) as n, max(s) as s from t where id >= ? group by k order by k limit 2';
     const expected = [
       { k: 0, n: 199, s: 'row 9900' },
@@ -37,13 +37,13 @@ describe('a query worker process', () => {
     assert.equal(server.sql.offload?.queries, before + 2);
   });
 
-  it('sends large results whole and in order', async () => {
+  it('a query worker sends large results whole and in order', async () => {
     const rows = await rowsOf(client, 'select id, repeat(s, 20) as s from t order by id');
     assert.equal(rows.length, ROWS);
     assert.ok(rows.every(({ id, s }, i) => id === i && s === `row ${i}`.repeat(20)));
   });
 
-  it('sees the uncommitted writes of the transaction', async () => {
+  it('a query worker sees the uncommitted writes of the transaction', async () => {
     await client.query('begin');
     await client.query('delete from t where id < 10000');
     assert.deepEqual(await rowsOf(client, 'select count(*) as n from t'), [{ n: 10_000 }]);
@@ -51,7 +51,7 @@ describe('a query worker process', () => {
     assert.deepEqual(await rowsOf(client, 'select count(*) as n from t'), [{ n: ROWS }]);
   });
 
-  it('passes user variables, warnings and FOUND_ROWS() back to the session', async () => {
+  it('a query worker passes user variables, warnings and FOUND_ROWS() back to the session', async () => {
     await client.query("set @x = 'a', time_zone = '+05:00', timestamp = 1000000000");
     const [row] = await rowsOf(
       client,
@@ -69,7 +69,7 @@ describe('a query worker process', () => {
     assert.deepEqual(await rowsOf(client, 'select found_rows() as n'), [{ n: ROWS }]);
   });
 
-  it('is replaced after SIGKILL, which fails the query but keeps the connection', async () => {
+  it('a query worker is replaced after SIGKILL, which fails the query but keeps the connection', async () => {
     const endless = client.query('select benchmark(1e15, sha2(1, 256))');
     const refused = assert.rejects(endless, { errno: 1105, message: /helper process .* SIGKILL/ });
     const [id] = server.sql.offload?.helpers.processIds ?? [];
@@ -79,7 +79,7 @@ describe('a query worker process', () => {
     assert.notEqual(server.sql.offload?.helpers.processIds[0], id);
   });
 
-  it('stops a query that never yields on KILL QUERY and on max_execution_time', async () => {
+  it('a query worker stops a query that never yields on KILL QUERY and on max_execution_time', async () => {
     const other = await server.connect();
     const endless = client.query('select benchmark(1e15, sha2(1, 256))');
     const interrupted = assert.rejects(endless, { errno: 1317 });
@@ -90,7 +90,7 @@ describe('a query worker process', () => {
     assert.deepEqual(await rowsOf(client, 'select 1 as n'), [{ n: 1 }]);
   });
 
-  it('takes over a query whose REGEXP backtracks for long, unless it exceeds regexp_time_limit', async () => {
+  it('a query worker takes over a query whose REGEXP backtracks for long, unless it exceeds regexp_time_limit', async () => {
     const plain = await startSqlServer(undefined, { helpers: { ...helperSettings, isForced: false } });
     const connection = await plain.connect();
     const matching = (length: number): string =>
@@ -107,7 +107,7 @@ describe('a query worker process', () => {
     }
   });
 
-  it('runs REGEXP queries if regexp_time_limit is 0, and an endless one does not block others', async () => {
+  it('a query worker runs REGEXP queries if regexp_time_limit is 0, and an endless one does not block others', async () => {
     const plain = await startSqlServer(undefined, { helpers: { ...helperSettings, isForced: false } });
     const [first, other] = [await plain.connect(), await plain.connect()];
     try {
@@ -125,7 +125,7 @@ describe('a query worker process', () => {
     }
   });
 
-  it('takes over a query that meets a large geometry, even after rows were sent', async () => {
+  it('a query worker takes over a query that meets a large geometry, even after rows were sent', async () => {
     const plain = await startSqlServer(undefined, { helpers: { ...helperSettings, isForced: false } });
     const [first, other] = [await plain.connect({ multipleStatements: true }), await plain.connect()];
     const line = (points: number, y: number): string =>
@@ -150,7 +150,7 @@ describe('a query worker process', () => {
     }
   });
 
-  it('has its concurrent queries retried when it is killed', async () => {
+  it('when a query worker is killed, the other queries that it was running are retried', async () => {
     const fresh = await startSqlServer(undefined, { helpers: helperSettings });
     const first = await fresh.connect({ multipleStatements: true });
     await first.query('create database e; create table e.n (i int primary key, k int)');
@@ -166,7 +166,7 @@ describe('a query worker process', () => {
     await fresh.close();
   });
 
-  it('pauses for a client that does not read, and stops the query when it disconnects', async () => {
+  it('a query worker pauses for a client that does not read, and stops the query when it disconnects', async () => {
     const lazy = await server.connect({ database: 'd' });
     const helpers = server.sql.offload?.helpers;
     const result = lazy.query('select id, repeat(s, 500) from t');
@@ -180,7 +180,7 @@ describe('a query worker process', () => {
     await until(() => helpers?.load === 0);
   });
 
-  it('receives only queries whose plan is estimated to be expensive', async () => {
+  it('a query worker receives only queries whose plan is estimated to be expensive', async () => {
     const choosy = await startSqlServer(undefined, { helpers: { ...helperSettings, isForced: false } });
     const other = await choosy.connect({ multipleStatements: true });
     await other.query('create database e; use e; create table n (i int primary key)');
@@ -195,7 +195,7 @@ describe('a query worker process', () => {
     await choosy.close();
   });
 
-  it('fails queries with error 1041 if it lacks memory to start, until the server runs them itself', async () => {
+  it('if a worker lacks memory to start, queries fail with 1041 until the server runs them itself', async () => {
     const small = await startSqlServer(undefined, { helpers: { ...helperSettings, heapMegabytes: 12 } });
     const poor = await small.connect();
     await assert.rejects(poor.query('select 1 + 1'), { errno: 1041 });

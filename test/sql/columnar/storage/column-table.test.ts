@@ -41,7 +41,7 @@ function randomRow(random: SeededRandom): Datum[] {
 }
 
 describe('columnar replicas', () => {
-  it('return the correct rows at any timestamp since their creation', () => {
+  it('columnar replicas return the correct rows at any timestamp since their creation', () => {
     for (let seed = 1; seed <= 2; seed++) {
       const random = new SeededRandom(seed);
       const table = tableOf(TYPES);
@@ -76,7 +76,7 @@ describe('columnar replicas', () => {
     }
   });
 
-  it('serve no read before their base timestamp or above their resolved ts', () => {
+  it('columnar replicas serve no read before their base timestamp or above their resolved ts', () => {
     const table = tableOf([fieldTypes.int()]);
     const copy = replicaOf(table, ts(10));
     follow(copy, [changeOf(table, 1, [1], ts(12))]);
@@ -87,7 +87,7 @@ describe('columnar replicas', () => {
     assert.deepEqual(rowsOf(copy.view(ts(11)), table), []);
   });
 
-  it('reclaim old versions, and keep those that are still readable', () => {
+  it('columnar replicas reclaim old versions, and keep those that are still readable', () => {
     const table = tableOf([fieldTypes.int(), fieldTypes.varchar(20)]);
     const copy = replicaOf(table, ts(0));
     const rows = 3000;
@@ -119,7 +119,7 @@ describe('columnar replicas', () => {
     assert.deepEqual(last[7], [8, -1, 'new']);
   });
 
-  it('merge small sealed blocks without changing historical reads', () => {
+  it('columnar replicas merge small sealed blocks without changing historical reads', () => {
     const first = tableOf([fieldTypes.int()]);
     const copy = replicaOf(first, ts(0));
     const types = [fieldTypes.int()];
@@ -153,7 +153,7 @@ describe('columnar replicas', () => {
     );
   });
 
-  it('seal blocks early if large JSON documents fill them', () => {
+  it('columnar replicas seal blocks early if large JSON documents fill them', () => {
     const table = tableOf([fieldTypes.json()]);
     const copy = new ColumnTable(table, ts(0), { ...memoryStorage(), partBytes: 100_000 });
     const document = new Json(new Map([['lines', ['x'.repeat(30_000)]]]));
@@ -166,7 +166,7 @@ describe('columnar replicas', () => {
     );
   });
 
-  it('accept added columns, and fail as outdated on an unknown column or a changed type', () => {
+  it('columnar replicas accept added columns, and fail as outdated on an unknown column or a changed type', () => {
     const before = tableOf([fieldTypes.int()]);
     const after = tableOf([fieldTypes.int(), fieldTypes.varchar(9)], [undefined, 'origin']);
     const copy = replicaOf(before, ts(0));

@@ -51,7 +51,7 @@ test('a new row in a locked range is allowed only under READ COMMITTED', () => {
   assert.equal(verdicts(['A', LOCK, ONE_ROW], INSERT, [], TWO_ROWS), 'allowed,fault,fault');
 });
 
-test('a locked row must not be deleted at any level', () => {
+test('the isolation checker rejects the deletion of a locked row at every isolation level', () => {
   assert.equal(verdicts(['A', LOCK, ONE_ROW], DELETE, [], 'empty'), 'fault,fault,fault');
 });
 
@@ -60,7 +60,7 @@ test('a plain read sees the newest rows, the snapshot, or a locked range, depend
   assert.equal(verdicts(['A', READ, ONE_ROW], INSERT, [['A', READ, ONE_ROW]], TWO_ROWS), 'fault,allowed,fault');
 });
 
-test('dirty reads, lost commits, timeouts and deadlocks without a waiter are faults', () => {
+test('the isolation checker rejects dirty reads, lost commits, timeouts and deadlocks without a waiter', () => {
   const inserting: Line[] = [
     ['A', 'BEGIN'],
     ['A', INSERT, 'ok 1'],
