@@ -6,7 +6,7 @@ import { BackedUpSchema, rangesOfObjects, showCreateTable } from '../../sql/inde
 import { scanAll } from '../../sql/schema/catalog/range-scans.ts';
 import { openTwoGateways } from '../sql/gateways/two-gateways.ts';
 
-test('an unfinished ALTER TABLE is rolled back in the definitions of a backup', async (t) => {
+test('a backed-up table has its old definition if an ALTER TABLE was still running', async (t) => {
   const { world, a, close } = await openTwoGateways();
   t.after(close);
   const session = a.session();

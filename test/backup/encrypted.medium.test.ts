@@ -27,7 +27,7 @@ function open(disk: MemoryDisk): Promise<BackupTarget> {
 }
 
 for (const [name, check] of Object.entries(targetContract))
-  test(`an encrypted directory: ${name}`, async () => {
+  test(`an encrypted directory as backup target: ${name}`, async () => {
     const disk = await diskWithKeys();
     await check(() => open(disk));
   });
@@ -52,7 +52,7 @@ test('a file that is changed, truncated, reordered or renamed fails authenticati
   }
 });
 
-test('an uploader that has been replaced does not shorten a file, and a reader follows an upload', async () => {
+test('a stale uploader cannot truncate an encrypted file, and an open reader survives an append', async () => {
   const disk = await diskWithKeys();
   const [former, current] = [await open(disk), await open(disk)];
   await former.extend('log', 0, [Buffer.from('a')]);

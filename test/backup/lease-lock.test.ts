@@ -32,13 +32,13 @@ test('a second machine is refused until the first has released the lock', async 
   assert.deepEqual(await a.target.list(''), []);
 });
 
-test('of two machines that begin together exactly one gets the lock', async () => {
+test('when two machines request the backup lock concurrently, exactly one gets it', async () => {
   const { world, a, b } = mounted();
   const outcomes = await world.settle(Promise.allSettled([a.target.lock(), b.target.lock()]));
   assert.deepEqual(outcomes.map(({ status }) => status).sort(), ['fulfilled', 'rejected']);
 });
 
-test('the lock of a machine that has stopped is taken over, and that machine learns of it', async () => {
+test('the backup lock of a stalled machine is taken over, and that machine detects the loss', async () => {
   const { world, a, b } = mounted();
   const lock = await world.settle(a.target.lock());
   a.isFrozen = true;

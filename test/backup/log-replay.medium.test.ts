@@ -17,7 +17,7 @@ async function open(t: TestContext, digit: number): Promise<BackedServer> {
   return server;
 }
 
-test('a binlog backup of version 0.8.0 is restored past its wrongly logged events', async (t) => {
+test('a binlog backup restores although version 0.8.0 logged some of its events incorrectly', async (t) => {
   const target = await unpackDirectory(
     join(import.meta.dirname, '..', '..', '..', 'test', 'backup', 'difficult-0.8.0'),
   );

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { MemoryDisk } from '../../base/index.ts';
 import { openBackedServer, untilShipped } from './backed-server.ts';
 
-test('a restored table keeps its TTL, disabled', async () => {
+test('a restored table keeps its TTL definition, but has TTL_ENABLE off', async () => {
   const disk = new MemoryDisk();
   await using source = await openBackedServer(disk, '11111111-1111-1111-1111-111111111111');
   for (const text of [

@@ -67,7 +67,7 @@ test('the shared credentials file is read again when its key is rejected, and ev
   await assert.rejects(open({ HOME: '/home', AWS_PROFILE: 'absent' })(), /no access key for the profile 'absent'/);
 });
 
-test('a web identity is exchanged again before it expires, with the current token', async (t) => {
+test('AWS web identity credentials are renewed before they expire, with the current token', async (t) => {
   const { world, open, write, expiration } = await bucketFor(t);
   let calls = 0;
   const sts = await serve(t, ({ body }) => {

@@ -5,7 +5,7 @@ import { BackupError } from '../../backup/target.ts';
 
 const KEYS = { AWS_ACCESS_KEY_ID: 'AK', AWS_SECRET_ACCESS_KEY: 'hush' };
 
-test('an S3 URL accepts the parameters of BR and the environment variables of AWS', () => {
+test('an S3 URL accepts the parameters of the TiDB backup tool, and AWS environment variables', () => {
   const plain = s3LocationOf('s3://shop-backups/nightly/', { ...KEYS, AWS_REGION: 'eu-west-1' });
   assert.deepEqual(
     [plain.shown, plain.bucket, plain.prefix, plain.region, plain.endpoint, plain.isPathStyle],

@@ -29,7 +29,7 @@ async function openStoreWithSmallCache() {
   };
 }
 
-test('a backup of more than the cache holds does not go through the cache', async () => {
+test('a backup bypasses the read cache if the data is larger than the cache', async () => {
   const store = await openStoreWithSmallCache();
   const { engine } = store;
   assert.ok(engine instanceof CachedEngine);

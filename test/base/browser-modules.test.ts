@@ -17,7 +17,7 @@ const BYTES = ['', '616263', 'efbbbf61', 'e282', 'f09f98', 'eda080', 'c080', '80
 );
 const hexOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 
-test('Buffer converts text and takes a Uint8Array like that of Node', () => {
+test('the browser Buffer converts strings and accepts a Uint8Array as in Node', () => {
   const outcomesOf = ({
     Buffer: Own,
     isAscii,

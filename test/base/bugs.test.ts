@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { recoverWith } from '../../base/index.ts';
 
-test('recovering from a failure reports a programming error once, and no other error', async (t) => {
+test('error recovery reports each programming error once, and does not report expected errors', async (t) => {
   const warn = t.mock.method(process, 'emitWarning', () => {});
   const recovered = (work: () => unknown) =>
     Promise.resolve()

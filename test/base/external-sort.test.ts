@@ -43,7 +43,7 @@ function sorter(isContinuous: boolean, memoryBytes?: number) {
   return { files, sort, addRun, expectNext };
 }
 
-test('more runs than can be read at once are merged in passes, stably and in one file', async () => {
+test('a sort with too many runs for one merge uses several passes and one file, and is stable', async () => {
   for (const [blockBytes, fanIn] of [
     [1, 64],
     [100 << 20, 2],
@@ -59,7 +59,7 @@ test('more runs than can be read at once are merged in passes, stably and in one
   }
 });
 
-test('runs can be added while rows are read; their files stay few and are deleted once read', async () => {
+test('sorted runs can be added during a merge, and use few files, which are deleted once read', async () => {
   const { files, sort, addRun, expectNext } = sorter(true);
   for (let i = 0; i < 200; i++) {
     await addRun();

@@ -51,7 +51,7 @@ test('a memory share with a configured size keeps it, and the others divide the 
   }
 });
 
-test('the reported parts add up to the memory of the process and its children', () => {
+test('the memory reported per component adds up to that of the process and its children', () => {
   const host: Host = {
     ...realEnv.host,
     heapResidentBytes: () => 100 * MB,

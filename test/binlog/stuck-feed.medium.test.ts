@@ -20,7 +20,7 @@ function stuckOnce(feed: ChangeFeed): ChangeFeed {
   };
 }
 
-test('RESET MASTER warns about the stuck feed, and the node begins the new binlog', {
+test('RESET MASTER starts a new binlog, with a warning, when the change feed is stuck', {
   timeout: 60_000,
 }, async (context) => {
   const server = await openLoggedServer();

@@ -74,7 +74,7 @@ test('a binlog node stops if its history is garbage collected and no other node 
   }
 });
 
-test('a new node copies the side logs whose history is gone, and continues them with the same bytes', async () => {
+test('a new node copies the secondary binlogs that it cannot regenerate, and continues them identically', async () => {
   const server = await openLoggedServer();
   const { binlog, openNode, directory, sql } = server;
   const names = ['mariadb', 'stream1', 'stream2'];

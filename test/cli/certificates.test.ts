@@ -28,7 +28,7 @@ function configOf(directory: string, cert = 'a.pem', key = 'a-key.pem'): Config 
   return configSchema.parse({ security: { 'ca-path': ca, 'cert-path': certPath, 'key-path': keyPath } });
 }
 
-test('keys are private, nothing is overwritten, and a renewal keeps the key and the hosts', async (context) => {
+test('key files are private and never overwritten, and a renewed certificate keeps its key and hosts', async (context) => {
   const directory = await directoryWithNode(context);
   const read = (name: string): string => readFileSync(join(directory, name), 'utf8');
   for (const name of ['ca-key.pem', 'a-key.pem']) assert.equal(statSync(join(directory, name)).mode & 0o777, 0o600);
@@ -90,7 +90,7 @@ test('a renewed certificate is reloaded, and a damaged one is not', async (conte
   await opened.close();
 });
 
-test('only a host beyond loopback without TLS causes a warning', () => {
+test('the warning about missing TLS is logged only for non-loopback hosts', () => {
   const lines: string[] = [];
   const log = createLogger({ level: 'warn', destination: { write: (line) => void lines.push(line) } });
   const warningsOf = (hasTls: boolean, host: string): string =>

@@ -152,7 +152,7 @@ test('OPTIMIZE TABLE has the store rewrite the table', async () => {
   assert.deepEqual((await connection.query('SELECT COUNT(v) FROM d.large'))[0], [[300]]);
 });
 
-test('every role answers on its status port', async () => {
+test('every kind of cluster process responds on its HTTP status port', async () => {
   for (const { name, kind, host, statusPort } of cluster.members) {
     const metrics = await (await fetch(`http://${host}:${statusPort}/metrics`)).text();
     assert.match(metrics, /^shoal_process_cpu_seconds_total \d/m, name);

@@ -21,7 +21,7 @@ function messages(pd: PdHealth, ...reports: readonly MemberReport[]): readonly s
   return memberProblems(reports, pd, 'this gateway').map(({ condition, message }) => `${condition}: ${message}`);
 }
 
-test('a store that does not respond is named once, with what PD knows of it', () => {
+test('an unresponsive store is reported as one problem, with its state according to PD', () => {
   const silent = report('tikv', 's:1', { isDown: true });
   const gateway = report('tidb', 'g:1', { details: { unreachableStores: [4, 99] } });
   assert.match(messages(ASSESSED, silent, gateway).join('\n'), /^store-unreachable: Store 4 .* this gateway, [^\n]*$/);
@@ -30,7 +30,7 @@ test('a store that does not respond is named once, with what PD knows of it', ()
   assert.deepEqual(messages({ ...ASSESSED, isAssessed: false }, silent), ['store-down: Store 4 at s:1 is down.']);
 });
 
-test('processes report their own failures', () => {
+test('failures that a process reports about itself are listed as cluster health problems', () => {
   const failing = report('pd', 'p:1', { details: { failure: 'its disk has failed' } });
   const gateway = report('tidb', 'g:1', { details: { current: { replicationErrno: 1032 } } });
   assert.deepEqual(
@@ -52,7 +52,7 @@ test('requests that a PD with the wrong data refuses are not reported as a secon
   assert.deepEqual(messages({ ...ASSESSED, problems: [problem('pd-wrong-cluster', '')] }, refusing), []);
 });
 
-test('a PD without the health request still gives store states, and a lost PD is a problem itself', async () => {
+test('a PD without the health RPC still provides store states, and an unreachable PD is reported', async () => {
   const world = new SimulatedWorld(1);
   let kind: PdErrorKind = 'unsupported';
   const stores = async () => [{ store: STORE, condition: 'disconnected' }];
@@ -69,7 +69,7 @@ test('a PD without the health request still gives store states, and a lost PD is
   }
 });
 
-test('while a load is overdue, the last value is returned at once and no other load starts', async () => {
+test('while a status refresh is overdue, the cached value is returned and no second refresh starts', async () => {
   const world = new SimulatedWorld(1);
   const { timers } = world.machine('gateway');
   const known = new LastKnown(timers, 2000, 'initial');

@@ -27,7 +27,7 @@ test('the default budget is 80% of the memory, and all of a small container', ()
   assert.match(settle('start', 256).warnings.join(), /too little memory/);
 });
 
-test('every role fits into the smallest budget that it accepts', () => {
+test('the memory plan of each kind of process fits into its minimum memory budget', () => {
   const smallest = { start: 512, sql: 400, store: 256, columnar: 256, binlog: 192, pd: 128 };
   for (const command of SERVER_COMMANDS) {
     const minMb = smallest[command];

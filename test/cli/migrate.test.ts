@@ -12,14 +12,14 @@ import type { Migration } from '../../migrate/migration.ts';
 import { replicationFilter, unionOf } from '../../migrate/selection.ts';
 import { typedJsonExpression } from '../../migrate/typed-json.ts';
 
-test('the URL gives the login and a database', () => {
+test('the source URL is parsed into login options and a database name', () => {
   assert.deepEqual(parseSourceUrl('mysql://a%40b:p%2Fw@[::1]/shop?ssl-mode=required'), {
     login: { host: '::1', port: 3306, user: 'a@b', password: 'p/w', sslMode: 'REQUIRED' },
     database: 'shop',
   });
 });
 
-test('an error about the URL does not quote it', () => {
+test('the error for an invalid source URL omits the URL, which may contain a password', () => {
   const urls = [
     'mysql://u:hidden/x@h',
     'mysql://u:hidden%@h',
@@ -35,7 +35,7 @@ test('an error about the URL does not quote it', () => {
   }
 });
 
-test('separators are escaped, and NULL differs from its spelling', () => {
+test('copied rows escape tabs and newlines, and encode NULL differently from any string', () => {
   const rows = [[Buffer.from('a\tb\n'), null, Buffer.from('\\N'), Buffer.alloc(0)]];
   assert.equal(encodeRows(rows).toString(), 'a\\\tb\\\n\t\\N\t\\\\N\t\n');
 });
@@ -94,7 +94,7 @@ test('columns are compared by their collations, however these are spelled', () =
   assert.notEqual(uniform(` COMMENT '${named}'`, latin1), uniform(" COMMENT ''", latin1));
 });
 
-test('nullable columns that show no default get theirs dropped on the target', () => {
+test('nullable columns without DEFAULT in the source DDL are selected for DROP DEFAULT', () => {
   const columns = [
     "`grö``ße` int COMMENT 'a DEFAULT'",
     '`at` timestamp NULL',

@@ -68,7 +68,7 @@ after(async () => {
   await rm(directory, { recursive: true, force: true });
 });
 
-test('a policy moves the replicas and the leader of a table, and follows when it is changed', async () => {
+test('a placement policy moves the replicas and leader of a table, also after it is altered', async () => {
   assert.deepEqual(await rowsOf('SHOW PLACEMENT LABELS'), [['region', '["asia", "eu", "us"]']]);
   await connection.query("CREATE PLACEMENT POLICY home PRIMARY_REGION='us' REGIONS='us,eu'");
   await connection.query('CREATE TABLE t (id INT PRIMARY KEY, v INT)');
@@ -83,7 +83,7 @@ test('a policy moves the replicas and the leader of a table, and follows when it
   assert.deepEqual(await rowsOf('SELECT * FROM t'), [[3, 30]]);
 });
 
-test('a policy that no store fits is refused where it is used, and changes nothing', async () => {
+test('applying a placement policy that no store satisfies fails, and changes nothing', async () => {
   await connection.query("CREATE PLACEMENT POLICY mars PRIMARY_REGION='mars' REGIONS='mars'");
   await assert.rejects(connection.query('CREATE TABLE m (id INT PRIMARY KEY) PLACEMENT POLICY=mars'), {
     errno: 8236,

@@ -58,7 +58,7 @@ test('the nodes listen on loopback, and telemetry is off', async () => {
     assert.match(address, /^(http:\/\/)?127\.0\.0\.1:\d+$/);
 });
 
-test("a data directory keeps its kind of stores, and PD's peer URLs", async () => {
+test('an existing data directory refuses a switch to or from TiKV, and changed PD peer URLs', async () => {
   const [pd] = await nodesOf('used', 'exit 0');
   await once(spawnTikvNode(pd), 'close');
   await checkTikvNodes([pd]);

@@ -54,7 +54,7 @@ after(async () => {
   await rm(directory, { recursive: true, force: true });
 });
 
-test('each role is a process of its own, and every gateway serves', async () => {
+test('the playground runs each cluster role in its own process, and every gateway serves SQL', async () => {
   assert.deepEqual(
     playground.parts.map(({ name, role }) => [name, role]),
     [

@@ -105,14 +105,14 @@ test('a script is read in its encoding and in the sql_mode that it sets', async 
   equal((await shell("SET sql_mode = NO_BACKSLASH_ESCAPES; SELECT 'a\\'; SELECT 2", '-Nr')).out, 'a\\\n2\n');
 });
 
-test('text in another encoding and no-break spaces are named as the cause', async () => {
+test('script errors point out a wrong encoding or no-break spaces as the cause', async () => {
   const { err } = await shell(Buffer.from("DO 1;\nCREATE TABLE kind (k ENUM('Käse'));", 'latin1'));
   match(err, /^Warning at line 2: the statement is not valid UTF-8/);
   equal((await shell(Buffer.from("SET NAMES latin1;\nDO 'Käse';", 'latin1'))).err, '');
   match((await shell('SELECT\u00a01')).err, /^ERROR 1064 .*no-break space/);
 });
 
-test('a large result arrives whole', async () => {
+test('the shell prints a large result completely', async () => {
   const rows = 'WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1000)';
   const { out } = await shell(`${rows} SELECT i, REPEAT('x', 20000) FROM n; SELECT 'end'`, '-N');
   deepEqual(

@@ -47,7 +47,7 @@ test('CSV distinguishes NULL from the empty string', () => {
   equal(formatted('csv', []), 'id,id,doc\n');
 });
 
-test('JSON keeps every digit and every column', () => {
+test('JSON output keeps every digit and every column', () => {
   const objects = [
     '{"id":18446744073709551615,"id_2":"a,\\"b\\"|\\nc","doc":{"k": 1}}',
     '{"id":"007","id_2":"","doc":null}',
@@ -57,12 +57,12 @@ test('JSON keeps every digit and every column', () => {
   equal(formatted('json', []), '[]\n');
 });
 
-test('Markdown escapes what would end a cell', () => {
+test('Markdown output escapes characters that would end a table cell', () => {
   const head = '| id | id | doc |\n| ---: | --- | --- |\n';
   equal(formatted('markdown'), `${head}| 18446744073709551615 | a,"b"\\|<br>c | {"k": 1} |\n| 007 |  | NULL |\n\n`);
 });
 
-test('a table escapes control characters, and widens for a later batch', () => {
+test('table output escapes control characters, and widens its columns for later rows', () => {
   const lines = formatted('table', [
     ['1', 'a', null],
     ['2', '\x1b[J', null],
@@ -77,7 +77,7 @@ test('shell commands are distinguished from SQL', () => {
   for (const line of ['use', 'use `a;b`;', "help 'select';", 'user', 'status_of: LOOP']) equal(commandIn(line), '');
 });
 
-test('a ready server names the shell and the dashboard', () => {
+test('the startup message shows how to open the shell and the dashboard', () => {
   const lines = serverGreeting({ host: '0.0.0.0', port: 4001 }, { host: '::1', port: 10_080 }).split('\n');
   deepEqual(lines, [
     'Shoal is ready: mysql://root@127.0.0.1:4001',

@@ -81,7 +81,7 @@ test('the status port answers metrics, status and health', async () => {
     assert.deepEqual(await (await fetch(`${base}/${path}`)).json(), { status: 'ok' });
 });
 
-test('queries, how long they took and their errors are counted', async () => {
+test('the metrics count queries, their latency and their errors', async () => {
   const connection = await createConnection(server.url);
   for (let i = 0; i < 3; i++) await connection.query('SELECT 1');
   await connection.execute('SELECT ?', [1]);
@@ -181,7 +181,7 @@ test('a port in use is refused, and the error names the port', (context) =>
     assert.match(output, new RegExp(`port ${port} on 127\\.0\\.0\\.1 is already in use`));
   }));
 
-test('configuration errors name the key and touch nothing', () =>
+test('a configuration error names the key, and changes no files', () =>
   withDirectory(async (directory) => {
     const file = join(directory, 'shoal.toml');
     await writeFile(file, '[server]\nsqlport = 1\n');

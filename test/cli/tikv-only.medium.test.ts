@@ -41,7 +41,7 @@ async function ctl(...words: readonly string[]): Promise<string> {
   return (await promisify(execFile)(process.execPath, [mainScript, 'ctl', '--pd', pdAddress, ...words])).stdout;
 }
 
-test('the store announces no feature version, and the binlog node holds a service safe point', async (context) => {
+test('an emulated TiKV reports no Shoal feature version, and the binlog node sets a GC safe point', async (context) => {
   const pd = await GrpcPdClient.connect({ endpoints: [pdAddress], clock: realEnv.clock, timers: realEnv.timers });
   context.after(() => pd.close());
   assert.deepEqual(
@@ -67,7 +67,7 @@ test('the binlog has the statements of a transaction in their order', async () =
   );
 });
 
-test('a columnar node follows a table, and `shoal ctl` lists and removes the node', async () => {
+test('a columnar node replicates a table, and `shoal ctl` lists and removes the node', async () => {
   await client.query('ALTER TABLE a SET TIFLASH REPLICA 1');
   await untilAvailable(client);
   await client.query(`INSERT INTO a VALUES ${Array.from({ length: 5000 }, (_, i) => `(${i + 2}, 1)`)}`);

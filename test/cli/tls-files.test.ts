@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { ConfigError, realEnv } from '../../base/index.ts';
 import { certificateIn, passwordKeyIn } from '../../cli/tls-files.ts';
 
-test('the certificate is made once, and a damaged one is named', async () => {
+test('the TLS certificate is generated only once, and a damaged file is reported by name', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'shoal-tls-'));
   const load = async () => (await certificateIn(realEnv.disk, realEnv.clock, directory))();
   try {

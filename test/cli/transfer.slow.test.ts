@@ -70,7 +70,7 @@ async function untilImportRuns(isRunning: boolean): Promise<void> {
   while ((await rowsOf(running)).length > 0 !== isRunning) await connection.query('DO SLEEP(0.02)');
 }
 
-test('a file becomes a table in one step, and the command shows what it chose', async () => {
+test('shoal import creates a table from a file, and prints the detected settings', async () => {
   await writeFile(join(directory, 'My items.csv'), 'id;zip\n1;01067\n');
   const { code, output } = await shoal(['import', 'My items.csv']);
   assert.match(
@@ -158,7 +158,7 @@ test('an exported table has its invisible columns, and changed values are report
   assert.match((await shoal(['export', 'd.partly', 'partly.parquet'])).errors, /'at': invalid dates became NULL/);
 });
 
-test("a query for Parquet runs in the server's time zone, and keeps its order and its instants", async (context) => {
+test('a Parquet export uses the server time zone, and keeps row order and TIMESTAMP instants', async (context) => {
   // The last two rows have the same local time in Berlin.
   await connection.query(`SET time_zone = '+00:00'; SET GLOBAL time_zone = 'Europe/Berlin';
     CREATE TABLE d.seen (id INT, at TIMESTAMP); CREATE TABLE d.seen_again LIKE d.seen;

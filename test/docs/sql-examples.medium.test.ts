@@ -99,7 +99,7 @@ describe('the SQL examples of the manual', () => {
 
   for (const [page, statements] of examples) {
     if (statements.length === 0) continue;
-    it(`run without an error in ${page}`, async () => {
+    it(`the SQL examples in ${page} run without an error`, async () => {
       const connection = await connect(server);
       try {
         await runPage(page, connection);
@@ -109,7 +109,7 @@ describe('the SQL examples of the manual', () => {
     });
   }
 
-  it('include every statement that the fixtures name', () => {
+  it('every statement that the test fixtures refer to appears in the manual', () => {
     const all = [...examples.values()].flat().join('\n');
     for (const text of ONLY_PARSED) assert.ok(all.includes(text), text);
     for (const [page, { preconditions = {} }] of Object.entries(FIXTURES)) {

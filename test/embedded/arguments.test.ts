@@ -51,7 +51,7 @@ test('memoryBudgetMb limits the memory of statements, and an impossible value is
   await rejects(db.query("SELECT 'a' REGEXP REPEAT('a', 1000000)"), { errno: 1037 });
 });
 
-test('setups that differ only in their variables get their own databases', async (t) => {
+test('setup functions that differ only in captured variables do not share a cached database', async (t) => {
   const directory = await scratch(t);
   await mkdir(join(directory, 'node_modules'));
   t.mock.method(process, 'cwd', () => directory);

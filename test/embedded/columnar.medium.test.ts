@@ -26,7 +26,7 @@ it('an embedded database supports columnar replicas', async () => {
   ]);
 });
 
-it('a columnar replica follows tables with sharded ids', async () => {
+it('a columnar replica stays in sync with tables that have sharded row ids', async () => {
   await using db = await Shoal.create();
   await db.run('create table r (id bigint primary key auto_random, a int)');
   await db.run('create table s (a int) shard_row_id_bits = 15');

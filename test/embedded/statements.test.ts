@@ -66,7 +66,7 @@ test('the values of a tagged template are parameters', async () => {
   await rejects(db.sql`SELECT '\unknown'`, /invalid escape/);
 });
 
-test("mysql2's placeholders for rows, assignments and identifiers", async () => {
+test('placeholders expand to rows, assignments and identifiers as in mysql2', async () => {
   const rows = [
     [1, 'tea'],
     [2, 'jam'],

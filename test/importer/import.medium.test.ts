@@ -142,7 +142,7 @@ test("Parquet's lists, maps and structs become JSON", async () => {
   ]);
 });
 
-test('given types are checked, and a failure leaves no table', async () => {
+test('values are checked against explicit column types, and a failed import leaves no table', async () => {
   await refuses(CSV, /^line 3: .*DECIMAL\(8,1\), which would round "0.75"/, { types: { price: 'DECIMAL(8,1)' } });
   await refuses(`Title\n\n${CSV}`, /^line 4: Data too long for column 'name'/, { types: { name: 'CHAR(4)' } });
   await assert.rejects(
@@ -162,7 +162,7 @@ test('rows are added to an existing table by name, only on request', async () =>
   assert.deepEqual(rows, [['2024-03-15', '1,50', '1067']]);
 });
 
-test('rows as wide as the table are never skipped as titles', async () => {
+test('a leading row with a field for every column is never skipped as a title line', async () => {
   const { rowCount, notes } = await imported(db, 'term,meaning\na,one\n\nb,two\nc,N/A\n');
   assert.equal(rowCount, 3);
   assert.match(notes.join(), /Blank rows, such as the one above line 4/);
@@ -195,7 +195,7 @@ test('the text cells of a workbook stay text unless a type is given', async () =
   assert.deepEqual(rows, [['1.2', 'TRUE', '2024-01-13']]);
 });
 
-test("a cell's format keeps the zeros of a code, and does not hide a date", async () => {
+test('xlsx cell formats preserve leading zeros, and formatted dates are still recognized', async () => {
   for (const [format, value, expected] of [
     ['hh:mm', 45366.25, '2024-03-15 06:00:00'],
     ['hh:mm', 0.25, '06:00:00'],

@@ -46,7 +46,7 @@ test('a JSON key that first appears late in a large file becomes a column', asyn
   assert.deepEqual([rows.length, rows[0], rows.at(-1)], [COUNT + 1, [PADDING, null], [null, '1']]);
 });
 
-test('enough text reveals an East Asian encoding', async () => {
+test('an East Asian encoding is detected if the file has enough text', async () => {
   const name = 'これは日本語のテストです。東京の天気はいいですね';
   const { rows, encoding } = await imported(db, iconv.encode(`id,name\n${`1,${name}\n`.repeat(9)}`, 'shift_jis'));
   assert.deepEqual([encoding, rows[0]?.[1]], ['shift_jis', name]);

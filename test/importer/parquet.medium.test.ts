@@ -19,7 +19,7 @@ after(() => db.close());
 
 const file = (name: string): Buffer => readFileSync(join(FILES, `${name}.parquet`));
 
-test('every changed value is reported, also by a dry run', async () => {
+test('a Parquet import reports every value that conversion changes, also in a dry run', async () => {
   const { rows, notes } = await imported(db, file('changed'));
   assert.deepEqual(rows[0], [null, '1970-01-01 00:00:01.000000', '["98765432109876543210.98", 0.25]', 'x'.repeat(700)]);
   const expected = /'ratio': NaN became NULL.*'at': nanoseconds were cut.*'sums': numbers .* became strings/;

@@ -27,14 +27,14 @@ test('integers keep their exact value', () => {
   }
 });
 
-test('everything beyond 2^64 - 1 and everything with a point is an exact decimal', () => {
+test('a numeric literal above 2^64 - 1 or with a decimal point is parsed as an exact decimal', () => {
   const digits = '1'.repeat(65);
   for (const text of ['18446744073709551616', '1.100000000000000000001', '.5', '5.', digits]) {
     assert.deepEqual(bare(expression(text)), { kind: 'decimal', text });
   }
 });
 
-test('an exponent makes a float', () => {
+test('a numeric literal with an exponent is parsed as a float', () => {
   for (const [text, value] of [
     ['1e10', 1e10],
     ['1E-5', 1e-5],

@@ -21,7 +21,7 @@ test('the string read and write helpers match Buffer and stay within the bounds 
   );
 });
 
-test('utf8Room is never below the encoded size, and is exact for long strings', () => {
+test('the UTF-8 size estimate is never below the encoded size, and is exact for long strings', () => {
   for (const character of ['a', 'é', '€', '😀', '\ud800']) {
     for (const count of [1, 4095, 100_000]) {
       const text = character.repeat(count);

@@ -31,7 +31,7 @@ function refusal(action: () => unknown): string {
   return assert.fail('a ConfigError was expected');
 }
 
-test('later sources win: defaults, file, environment, flags', () => {
+test('flags override the environment, which overrides the file, which overrides the defaults', () => {
   assert.deepEqual(load(undefined), { server: { host: '127.0.0.1', 'sql-port': 4000 } });
   assert.deepEqual(load('[server]\nsql-port = 1'), { server: { host: '127.0.0.1', 'sql-port': 1 } });
   assert.deepEqual(load('[server]\nsql-port = 1', { SHOAL_SERVER_SQL_PORT: '2' }), {
@@ -115,7 +115,7 @@ test('a mistake in the file is reported with its line, its key and the likely ca
     );
 });
 
-test('a comment may be in any encoding, and a wrong flag is not blamed on the file', () => {
+test('config file comments may have any encoding, and the error for a bad flag omits the file', () => {
   assert.deepEqual(load("# K\ufffdse\r[server]\rhost = 'C:\\temp'"), {
     server: { host: 'C:\\temp', 'sql-port': 4000 },
   });

@@ -23,7 +23,7 @@ test('live objects reduce the heap headroom, and garbage does not', () => {
   assert.equal(hasHeapHeadroom(host, 60 * MB), true);
 });
 
-test('soft maps are cleared only when heap headroom is short', () => {
+test('memory-sensitive caches (SoftMap) are cleared only when the heap is nearly full', () => {
   const host = hostWithRoom(100);
   const [map, key] = [new SoftMap<object, unknown>(), {}];
   map.set(key, filled(80));

@@ -28,7 +28,7 @@ test('a simulated connection delivers bytes in order', async () => {
   assert.equal(received.join(''), Array.from({ length: 20 }, (_, i) => `${i},`).join(''));
 });
 
-test('a one-way cut stalls the stream and healing delivers it', async () => {
+test('a one-way network partition stalls a stream, and the data arrives once the partition ends', async () => {
   const { world, near, received } = await connected(8);
   world.network.cut('client', 'server');
   near.write(Buffer.from('late'));

@@ -92,7 +92,7 @@ for (const isOffered of [true, false]) {
     assert.equal(served[0] instanceof DirectStream, isOffered);
   });
 
-  test(`${transport} reports the server's status, and that the server has gone`, async (context) => {
+  test(`${transport} reports an error status from the server, and the loss of the server`, async (context) => {
     const { server, channel } = await openEcho(context, isOffered ? timers : undefined);
     const refused = channel.directCall(pdpb.PDDefinition, 'tso', timers);
     refused.send(request(0));
@@ -120,7 +120,7 @@ test('a call falls back to gRPC behind a proxy that speaks only HTTP/2', async (
   assert.equal(served[0] instanceof DirectStream, false);
 });
 
-test('a client gives up when its messages get no answer, but not while it is idle', async (context) => {
+test('a client times out if its messages get no response, but not while it is idle', async (context) => {
   const { channel: unused } = await openEcho(context, timers);
   let isCut = false;
   const channel = await openProxy(context, unused.address, () => !isCut);

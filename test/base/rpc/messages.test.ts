@@ -20,7 +20,7 @@ test('a request encodes to the bytes that its protobuf field numbers specify', (
   assert.deepEqual(kvrpcpb.GetRequest.decode(bytes), { ...request, key: new Uint8Array(Buffer.from('k')) });
 });
 
-test('the number of a command is the same in the batched request and response', () => {
+test('a command has the same protobuf field number in the batch request and the batch response', () => {
   const request = { requests: [{ cmd: { $case: 'rawPut' as const, value: kvrpcpb.RawPutRequest.create() } }] };
   const encoded = tikvpb.BatchCommandsRequest.encode(
     tikvpb.BatchCommandsRequest.create({ ...request, requestIds: [7n] }),

@@ -133,7 +133,7 @@ test('an IP address is checked against the certificate, but never sent as TLS se
   assert.ok(names.length > 0 && names.every((name) => isIP(name) === 0), names.join());
 });
 
-test('a direct stream needs the same certificate as gRPC', async (context) => {
+test('a stream that bypasses gRPC requires the same TLS certificate as gRPC', async (context) => {
   let calls = 0;
   const security = new RpcSecurity(valid, { allowedNames: ['n'] });
   const { channel } = await openLoopback(

@@ -5,7 +5,7 @@ import { openLoopback } from './loopback.ts';
 
 const CALL = { timeoutMs: 30_000 };
 
-test('a server in the TiKV-only mode drops extension fields at every depth, in both directions', async (context) => {
+test('a server that emulates TiKV strips Shoal-only fields, also nested ones, in both directions', async (context) => {
   const mutation = kvrpcpb.Mutation.create({ key: Buffer.from('k'), value: Buffer.from('v'), statementOrder: 7n });
   const request = kvrpcpb.PrewriteRequest.create({ mutations: [mutation, mutation], startVersion: 1n << 60n });
   const error = kvrpcpb.KeyError.create({ abort: 'no', abortDetail: {} });
@@ -28,7 +28,7 @@ test('a server in the TiKV-only mode drops extension fields at every depth, in b
   );
 });
 
-test('a server in the TiKV-only mode serves only the methods of TiKV and its PD', async (context) => {
+test('a server that emulates TiKV serves only the RPC methods of TiKV and its PD', async (context) => {
   const handlers = { administer: () => ({ answer: '' }), isBootstrapped: () => ({ bootstrapped: true }) };
   const { channel } = await openLoopback(context, (server) => server.add(pdpb.PDDefinition, handlers), {
     isTikvOnly: true,

@@ -50,7 +50,7 @@ test('a task is interrupted at its deadline, or when it is expired early', async
   untimed.checkInterrupted();
 });
 
-test('batches double up to the maximum, and shrink in one step', () => {
+test('the adaptive batch size doubles up to its maximum, and shrinks in one step', () => {
   const batches = new BatchSizer({ firstSize: 10, maxSize: 60, slices: 2 });
   const sizes = [0, 0, 0, 20, 2, 1000].map((elapsedMs) => {
     batches.record(elapsedMs);

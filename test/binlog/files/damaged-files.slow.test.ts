@@ -32,11 +32,11 @@ async function damageLog(context: TestContext, hasHistory: boolean): Promise<Rea
   });
 }
 
-test('a binlog is regenerated while the store has its history, whichever file is damaged', async (context) => {
+test('any damaged binlog file is regenerated if the store still has the MVCC history', async (context) => {
   assert.deepEqual([...(await damageLog(context, true))], []);
 });
 
-test('without that history, a binlog opens with all its events or refuses', async (context) => {
+test('without MVCC history, a damaged binlog either opens with all events or fails to open', async (context) => {
   const refusals = await damageLog(context, false);
   assert.match(refusals.get('binlog.000001 removed') ?? '', /^binlog.000001 is missing/);
   assert.match(refusals.get('binlog.000002 removed') ?? '', /^binlog.000002 is missing/);

@@ -19,7 +19,7 @@ async function open(options: Parameters<typeof openLog>[1] = {}) {
   return { world, machine, files, log };
 }
 
-test('purged files are gone, from the index too, and their GTIDs are known as purged', async () => {
+test('purging removes binlog files and their index entries, and marks their GTIDs as purged', async () => {
   const { world, machine, files, log } = await open();
   await world.settle(writeHistory(files, history));
   const all = await world.settle(log.files());

@@ -17,14 +17,14 @@ test('a tagged GTID event is read and written as MySQL does it', () => {
   assert.throws(() => readTaggedGtid(body.subarray(0, 40)));
 });
 
-test('an event may have the largest number and the fields of an original server', () => {
+test('a tagged GTID event with the maximum number and original-server fields is decoded', () => {
   const rest = '04fffcffffffffffffff060274080c0a100c7f0133c049e563060e3bb49610c5031293d0091463cd09';
   const event = readTaggedGtid(Buffer.from(`0296000002${UUID_FIELD}${rest}`, 'hex'));
   assert.deepEqual([gtidText(event), event.transactionBytes], [`${UUID}:t:9223372036854775806`, 241]);
   assert.equal(readTaggedGtid(taggedGtidBody({ ...event, followingBytes: 0 })).number, event.number);
 });
 
-test('a set lists the tags of a UUID in order, after its numbers without a tag', () => {
+test('a GTID set prints the untagged intervals of a UUID first, then its tags in sorted order', () => {
   const set = GtidSet.parse(`${UUID}:Zed:3:1:_a:5-6,${UUID}:7, ${UUID} : b1 : 2:zed:2`) ?? assert.fail();
   assert.equal(set.toString(), `${UUID}:7:_a:5-6:b1:2:zed:1-3`);
   assert.equal(set.toBytes().toString('hex', 0, 8), '0104000000000001');

@@ -67,7 +67,7 @@ test("invalid values and uses of GTID_NEXT fail with MySQL's errors", async () =
   await run('ROLLBACK');
 });
 
-test('a GTID may have a tag, and AUTOMATIC numbers each tag by itself', async () => {
+test('GTID_NEXT accepts a tag, and AUTOMATIC keeps a separate sequence for each tag', async () => {
   await run('TRUNCATE t', next('Fix:7'), 'INSERT INTO t VALUES (1)', next('fix:7'), 'INSERT INTO t VALUES (2)');
   await run("SET GTID_NEXT = 'automatic:Own'", 'INSERT INTO t VALUES (3)', 'CREATE TABLE tagged (id INT)');
   await run('SET GTID_NEXT = AUTOMATIC', `SET GLOBAL gtid_purged = '+${SOURCE}:fix:1-2'`);

@@ -41,7 +41,7 @@ const CASCADES = {
 };
 
 for (const [name, script] of Object.entries(CASCADES)) {
-  test(`a replica follows ${name}`, async (t) => {
+  test(`binlog replay reproduces the source rows for ${name}`, async (t) => {
     await replayed(t, script);
     await replayed(t, script, { hasOrderRecords: true });
   });
@@ -87,7 +87,7 @@ test('rows without a primary key are found in partitions, with any kind of index
   await replayed(t, scripts.join(';'));
 });
 
-test('a keyless row is found although its copy has a double for a JSON decimal', async (t) => {
+test('replay finds a row without a primary key even if a JSON decimal is a double on the replica', async (t) => {
   await replayed(
     t,
     `CREATE TABLE t (j JSON, n INT); INSERT INTO t VALUES ('[2.5, "2030-01-01"]', 1);
@@ -96,7 +96,7 @@ test('a keyless row is found although its copy has a double for a JSON decimal',
   );
 });
 
-test('codes that share a Unicode character keep their bytes', async (t) => {
+test('replay keeps the bytes of cp932 characters that map to the same Unicode character', async (t) => {
   const replica = await replayed(t, "CREATE TABLE t (s CHAR(3) CHARSET cp932); INSERT INTO t VALUES (x'879081E0F141')");
   const { rows } = await replica.query('SELECT HEX(s), CONVERT(LEFT(s, 2) USING utf8mb4) FROM d.t');
   assert.deepEqual(rows, [['879081E0F141', '≒≒']]);

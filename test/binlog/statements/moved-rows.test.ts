@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { eventLines } from './event-lines.ts';
 import { openLoggedServer } from './logged-server.ts';
 
-test('a row that moves between partitions is an update', async () => {
+test('a row that moves between partitions is logged as an update', async () => {
   const server = await openLoggedServer();
   try {
     const ranges = '(PARTITION p0 VALUES LESS THAN (10), PARTITION p1 VALUES LESS THAN (20))';

@@ -39,7 +39,7 @@ function useFormat(eventFormat: number): Promise<void> {
   });
 }
 
-test('versioned comments are balanced', async () => {
+test('DDL with versioned comments is logged without unmatched comment delimiters', async () => {
   const partitioned = 'CREATE TABLE p (id INT) /*!50100 PARTITION BY HASH (id) */';
   assert.deepEqual(await logOf(partitioned), [partitioned]);
   assert.deepEqual(await logOf('/*!50001 CREATE */ /*!50001 VIEW v AS SELECT 1 */'), [
@@ -48,7 +48,7 @@ test('versioned comments are balanced', async () => {
   assert.deepEqual(await logOf('/*!50000 TRUNCATE*/p'), ['TRUNCATE p']);
 });
 
-test('clauses that did nothing, or that MySQL does not have, are left out', async () => {
+test('logged DDL omits clauses that had no effect or that MySQL does not support', async () => {
   assert.deepEqual(await logOf('ALTER TABLE t ADD IF NOT EXISTS id INT'), []);
   assert.deepEqual(await logOf('DROP INDEX IF EXISTS missing ON t'), []);
   assert.deepEqual(await logOf('ALTER TABLE t LOCK=NONE, DROP IF EXISTS x, ADD IF NOT EXISTS n INT, AUTO_ID_CACHE=1'), [
@@ -57,14 +57,14 @@ test('clauses that did nothing, or that MySQL does not have, are left out', asyn
   ]);
 });
 
-test('a routine is granted under its own name', async () => {
+test('GRANT on a procedure is logged with the qualified name of the procedure', async () => {
   await server.log(['CREATE PROCEDURE work() SELECT 1', 'CREATE USER u']);
   assert.deepEqual(await logOf('GRANT EXECUTE ON PROCEDURE work TO u'), [
     "GRANT EXECUTE ON PROCEDURE `d`.`work` TO 'u'@'%'",
   ]);
 });
 
-test('privileges that MySQL 8.0 does not know are left out', async () => {
+test('logged GRANT and REVOKE omit or comment out privileges that MySQL 8.0 lacks', async () => {
   assert.deepEqual(await logOf('GRANT FIREWALL_ADMIN ON *.* TO u'), ["GRANT USAGE ON *.* TO 'u'@'%'"]);
   assert.deepEqual(await logOf('REVOKE FIREWALL_ADMIN ON *.* FROM u'), ['REVOKE USAGE ON *.* FROM u']);
   const hidden = 'USAGE /*!80400 , SET_ANY_DEFINER */ /*T! , SET_ANY_DEFINER */ ON *.*';
@@ -80,7 +80,7 @@ test('privileges that MySQL 8.0 does not know are left out', async () => {
   );
 });
 
-test('REVOKE SET_USER_ID names its successors for MySQL 8.4', async () => {
+test('REVOKE SET_USER_ID is logged with the privileges that replace it in MySQL 8.4', async () => {
   const logged = 'REVOKE SET_USER_ID /*!80400 , SET_ANY_DEFINER, ALLOW_NONEXISTENT_DEFINER */ ON *.* FROM u';
   assert.deepEqual(await logOf('REVOKE SET_USER_ID ON *.* FROM u'), [logged]);
   assert.deepEqual(await logOf('/*!80000 REVOKE SET_USER_ID ON *.* FROM u */'), [logged]);
@@ -96,7 +96,7 @@ test('adding a column with a nondeterministic default logs the values as row eve
   ]);
 });
 
-test('a log keeps its earlier format until every node knows the new one', async () => {
+test('the binlog keeps its old event format until every node supports the new one', async () => {
   await useFormat(REPLICA_FORMAT - 1);
   const statement = 'ALTER TABLE t ADD r DOUBLE DEFAULT (RAND()), LOCK=SHARED';
   assert.deepEqual(await logOf(statement), [statement]);

@@ -44,7 +44,7 @@ async function eventsOf(options: LoggedServerOptions): Promise<readonly string[]
   }
 }
 
-test('order records give the same events as the statement order of the stores, in memory and on disk', async () => {
+test('events are equal whether write order comes from metadata or the stores, also when spilled', async () => {
   const expected = await eventsOf({});
   assert.deepEqual(await eventsOf({ hasOrderRecords: true }), expected);
   assert.deepEqual(await eventsOf({ hasOrderRecords: true, memoryBytes: 1 << 16 }), expected);

@@ -71,7 +71,7 @@ const card = (name: string): Locator => page.getByRole('region', { name, exact: 
 const button = (name: string | RegExp, parent: Page | Locator = page): Locator =>
   parent.getByRole('button', { name, exact: true });
 
-test('every URL of the playground answers', async () => {
+test('every URL of a local playground cluster responds', async () => {
   for (const { host, statusPort } of playground.parts) {
     const response = await fetch(`http://${host}:${statusPort}`);
     assert.equal(response.status, 200);
@@ -127,7 +127,7 @@ test('digests, slow queries and errors of another gateway are listed, with plans
   await card('Errors').getByText(MARKUP).waitFor();
 });
 
-test('the heat map and the jobs name the table', async () => {
+test('the heat map and the jobs view show the table name', async () => {
   await open('Heat map');
   await page.getByRole('img', { name: 'The reads of shop.item over time' }).hover();
   await page.getByText(/^shop\.item, keys .* per second$/).waitFor();

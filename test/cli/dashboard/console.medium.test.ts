@@ -69,7 +69,7 @@ test('statements, plans and the schema browser have the privileges of the accoun
     assert.equal(await reader.kill({ id: String(client.threadId) }), 409);
   }));
 
-test('a visitor with only PROCESS cannot explain or kill what others run', async () => {
+test('a user with only PROCESS cannot explain or kill the statements of other users', async () => {
   const watcher = await openAsWatcher();
   await assert.rejects(watcher.act('plan', { database: null, sql: 'SELECT * FROM shop.item' }), /ERROR 1142/);
   assert.equal(await watcher.kill({ id: String(client.threadId), target: 'connection' }), 409);
@@ -116,7 +116,7 @@ test('requests from other sites and under other host names are refused', () =>
     }
   }));
 
-test('requests and results are bounded', () =>
+test('the SQL console limits the size of requests and results', () =>
   withLogin('root', '', async (root) => {
     const series = 'WITH RECURSIVE n(i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n WHERE i < 999)';
     const resultOf = async (sql: string) => (await root.act('query', { sql })).results[0] ?? assert.fail(sql);
@@ -135,7 +135,7 @@ test('a request that is too large gets 413, and its connection is not offered fo
   assert.deepEqual([status, headers.get('connection')], [413, 'close']);
 });
 
-test('the number of logins is bounded', async () => {
+test('the SQL console limits the number of open sessions', async () => {
   const logins = await Promise.allSettled(
     Array.from({ length: MAX_CONSOLE_SESSIONS + 1 }, () => visitor.logIn('root', '')),
   );

@@ -17,7 +17,7 @@ import { SimulatedWorld } from '../../simulation/env/simulated-world.ts';
 
 const MINUTE_MS = 60_000;
 
-test('metrics are recorded without a visitor, for one hour', async () => {
+test('one hour of metrics is recorded even if the dashboard is not open', async () => {
   const world = new SimulatedWorld(1);
   const [metrics, queries, history] = [
     new Metrics(),
@@ -58,7 +58,7 @@ test('rates are added over the gateways, and percentiles come from their combine
   assert.deepEqual(graphs.lag, []);
 });
 
-test('the history of a dead member is kept for an hour, and a member that was missed is fetched in full', async () => {
+test('the metrics of a dead process are kept for an hour, and are fetched in full after a missed poll', async () => {
   const histories = new MemberHistories<{ atMs: number }>();
   const update = (nowMs: number, instances: readonly string[]) => {
     const entries = Array.from({ length: nowMs / MINUTE_MS }, (_, at) => ({ atMs: (at + 1) * MINUTE_MS }));
@@ -124,7 +124,7 @@ test('the heat map separates the tables, indexes and key ranges of one region', 
   ]);
 });
 
-test('the key statistics are bounded, and lose no load', () => {
+test('heat map statistics are limited in size, but keep the total load', () => {
   const { history, time } = heatHistory();
   const regions = Array.from({ length: 50 }, (_, table) =>
     region(

@@ -36,7 +36,7 @@ function basic(user: string, password: string): Record<string, string> {
   return { 'x-forwarded-for': '10.1.1.1', authorization: `Basic ${credentials}` };
 }
 
-test('the views show what failed and why, the tables and the server', async () => {
+test('the dashboard shows failed statements with their errors, the tables and the server', async () => {
   await client.query('CREATE DATABASE shop');
   await client.query('CREATE TABLE shop.item (id INT PRIMARY KEY)');
   await assert.rejects(client.query("SELECT 'x' FROM shop.missing"));
@@ -105,7 +105,7 @@ test('other loopback addresses, which sidecar proxies use, need an account', {
   assert.equal(status, 401);
 });
 
-test('a request without a Host header passes the health check, but is no local browser', async () => {
+test('a request without a Host header passes the health check, but is not trusted as local', async () => {
   const request = (path: string): Promise<string> => {
     const socket = connect({ host: '127.0.0.1', port: server.statusPort });
     socket.write(`GET ${path} HTTP/1.0\r\n\r\n`);

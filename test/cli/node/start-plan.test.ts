@@ -29,7 +29,7 @@ test('settings that cannot work are refused with the flag to change', () => {
     assert.throws(() => checkNodeSettings(given, {}), message);
 });
 
-test('a single server accepts the keys of separate roles in a file, but not the flags of a node', () => {
+test('a single server accepts cluster settings in its config file, but refuses cluster node flags', () => {
   const shared = configSchema.parse({ pd: { join: 'b:1' }, store: { addr: 'a:1', labels: 'zone=z' } });
   checkNodeSettings(shared, {});
   assert.throws(() => checkNodeSettings(shared, { labels: 'zone=z' }), /--labels requires --addr/);
@@ -56,7 +56,7 @@ test('a single server becomes a cluster node, unless it is to join another clust
   assert.throws(() => planStart(config(), { ...SINGLE, pd: 'none' }), /not its PD/);
 });
 
-test('a node resumes with the PD addresses that it remembers, and may move unless it is one of several members', () => {
+test('a node restarts with its saved PD addresses, and may change address unless it is one of several PD members', () => {
   const record = { address: 'old:1', clusterId: '7', peers: ['old:1', 'b:1'] };
   assert.deepEqual(planStart(config(), { ...EMPTY, record }), { kind: 'resume', clusterId: 7n, peers: ['b:1'] });
   assert.throws(() => planStart(config(), { ...SINGLE, record, pd: 'member' }), /cannot change its address/);

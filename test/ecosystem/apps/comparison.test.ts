@@ -10,7 +10,7 @@ function response(rows: string): Response {
   return { payloads: [], results: [{ columns: ['a', 'b'], rows: rows.split(' ').map((row) => [...row]) }] };
 }
 
-test('rows must be equal as far as the statement determines them', () => {
+test('comparing results ignores only the differences that the statement leaves unspecified', () => {
   const cases = [
     ['', '1x 2y', '2y 1x', true],
     ['', '1x 2y', '1x 2z', false],

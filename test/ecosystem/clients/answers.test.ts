@@ -5,7 +5,7 @@ import { compareAnswers, type KnownDifference, readDifferences, stepsOf } from '
 const EXPECTED = stepsOf('# one\nrow 1\n# two\nrow 2 took 5 ms\n# three\nrow 3\n');
 const ACTUAL = stepsOf('# one\nrow 1\n# two\nrow 2 took 7 ms\n# three\nrow 4\n');
 
-test('steps are compared one by one, without what is known to differ', () => {
+test('client outputs are compared step by step, ignoring the listed known differences', () => {
   const used = new Set<KnownDifference>();
   const known = readDifferences('# Time passes.\njava go | two | \\d+ ms\n\n# Nothing.\n* | one | x|y\n');
   assert.deepEqual(compareAnswers('go', EXPECTED, ACTUAL, known, used), {
@@ -19,7 +19,7 @@ test('steps are compared one by one, without what is known to differ', () => {
   assert.equal(compareAnswers('php', EXPECTED, ACTUAL, known, used).differences.length, 2);
 });
 
-test('a step that one side lacks is a difference, and so is a rule without a reason', () => {
+test('a missing step counts as a difference, and an ignore rule without a reason is rejected', () => {
   const { differences } = compareAnswers('go', EXPECTED, ACTUAL.slice(0, 2), [], new Set());
   assert.deepEqual(differences.at(-1)?.actual, ['no such step']);
   assert.throws(() => readDifferences('* | one | x'), /no rule with a reason/);

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decodeBatch, encodeBatch, fieldTypes, plainVector } from '../../../engine/index.ts';
 
-test('a string that is held as invalid bytes keeps them', () => {
+test('a string value with invalid bytes round-trips through batch encoding', () => {
   const type = fieldTypes.varchar(10);
   const batch = { length: 3, columns: [plainVector(type, ['é', Buffer.of(0xff, 0xfe), null])] };
   assert.deepEqual(decodeBatch(encodeBatch(batch), [type]), batch);

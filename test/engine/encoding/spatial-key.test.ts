@@ -8,7 +8,7 @@ import { writeGeometry } from '../../../engine/geometry/wkb.ts';
 
 const keyOf = (srid: number, shape: Shape): Buffer => spatialKeyOf(writeGeometry({ srid, shape }));
 
-test('a key holds the SRID, the size class, the position and the box', () => {
+test('a spatial index key holds the SRID, size class, position and bounding box', () => {
   assert.equal(
     keyOf(3857, { kind: 'point', at: [-3, 1] }).toString('hex'),
     ['00000f11', '0000', '2400b000000000000000', 'c008000000000000', '3ff0000000000000'].join(''),
@@ -17,7 +17,7 @@ test('a key holds the SRID, the size class, the position and the box', () => {
   assert.equal(spatialKeyOf(new Uint8Array()).toString('hex'), '000000001001');
 });
 
-test('a geographic box crosses the date line, and includes the bend of an edge in rounded degrees', () => {
+test('a geographic bounding box can cross the date line, and covers curved edges after rounding', () => {
   const [west, east] = [
     [135, 45],
     [-135, 45],

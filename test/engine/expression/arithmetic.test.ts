@@ -49,7 +49,7 @@ test('integers stay exact to 64 bits and overflow with 1690', () => {
   });
 });
 
-test('division declares four more digits, computes nine, and returns NULL with a warning for zero', () => {
+test('division adds 4 digits of scale, computes 9, and gives NULL with a warning for a zero divisor', () => {
   assert.equal(String(evaluate(call('/', int(1), int(3)))), '0.333333333');
   assert.equal(call('/', int(1), int(3)).type.scale, 4);
   const context = testContext();
@@ -104,7 +104,7 @@ test('constant folding keeps values, types and warnings', () => {
   assert.equal(context.warnings.length, 0);
 });
 
-test('decimals keep their digits', () => {
+test('DECIMAL addition and multiplication keep trailing zeros according to the result scale', () => {
   const price: Expression = { kind: 'constant', value: Decimal.parse('1.50')!, type: decimalType(3, 2) };
   assert.equal(String(evaluate(call('+', price, int(1)))), '2.50');
   assert.equal(String(evaluate(call('*', price, price))), '2.2500');

@@ -81,7 +81,7 @@ test('patterns that exceed the time, stack or nesting limit fail with the error 
   assert.throws(() => new Regex('('.repeat(1_000), FLAGS), { errno: 3700 });
 });
 
-test('a long search finds the correct matches and calls beforeLong only once', () => {
+test('a long regex search finds the correct matches, and calls its slow-search callback only once', () => {
   const regex = new Regex('(a+)+(b)', FLAGS);
   const text = `${'a'.repeat(14)}!aab ${'a'.repeat(14)}!ab`;
   let told = 0;

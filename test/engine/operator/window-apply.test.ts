@@ -82,7 +82,7 @@ test('ROWS frames move with the row', async () => {
   ]);
 });
 
-test('apply runs the inner plan for each outer row', async () => {
+test('a correlated join (Apply) runs the inner plan for each outer row', async () => {
   const parameters: Datum[] = [null];
   const context = { ...testContext(), parameters };
   const parameter: Expression = { kind: 'parameter', index: 0, type: bigintType() };
@@ -110,7 +110,7 @@ test('apply runs the inner plan for each outer row', async () => {
   await assert.rejects(apply('scalar'), { errno: 1242 });
 });
 
-test('apply reuses the inner result for consecutive equal parameters, unless it raised a warning', async () => {
+test('a correlated join reuses the inner result for consecutive equal parameters, unless it warned', async () => {
   const parameters: Datum[] = [null];
   const context = { ...testContext(), parameters };
   let runs = 0;
@@ -130,7 +130,7 @@ test('apply reuses the inner result for consecutive equal parameters, unless it 
   assert.equal(runs, 4);
 });
 
-test('a recursive union runs until a round adds nothing', async () => {
+test('a recursive union stops when an iteration adds no rows', async () => {
   const context = testContext();
   const next = compileExpression(call('+', column(0), constant(1)));
   const below = compilePredicate(call('<', column(0), constant(5)));
