@@ -34,7 +34,7 @@ before(async () => {
 
 after(() => checker.close());
 
-test('a queue is read by the index on its state when the statistics are stale', async () => {
+test('a query on a job queue table uses the index on its state column even with stale statistics', async () => {
   await checker.run('BEGIN');
   await checker.run("UPDATE job SET state = 'done' WHERE id <= 1200");
   for (const locking of ['FOR UPDATE SKIP LOCKED', 'FOR UPDATE'])
@@ -48,7 +48,7 @@ test('a locking read sorts a few rows instead of scanning the table in order', a
   await checker.examines(10, 'SELECT * FROM job WHERE owner IN (298, 299) ORDER BY id LIMIT 1 FOR UPDATE');
 });
 
-test('a list of whole keys reads exactly those keys', async () => {
+test('a condition that lists complete key values reads exactly those keys', async () => {
   for (const locking of ['', 'FOR UPDATE']) {
     const lines = (condition: string): string => `SELECT buyer FROM line WHERE ${condition} ${locking}`;
     await checker.examines(3, lines('(shop, till, id) IN ((1, 1, 5), (1, 1, 6), (1, 2, 7), (1, 1, 5), (2, 2, 2))'));

@@ -22,7 +22,7 @@ before(async () => {
 
 after(() => checker.close());
 
-test('LAST_INSERT_ID() and user variables give ranges unless the statement assigns them', async () => {
+test('LAST_INSERT_ID() and user variables allow a range scan unless the statement assigns them', async () => {
   await checker.run('SET last_insert_id = 7, @wanted = 9, @count = 0');
   await checker.examines(1, 'SELECT * FROM doc WHERE id = LAST_INSERT_ID()');
   await checker.run('SET last_insert_id = 8');
@@ -41,7 +41,7 @@ test('a range excludes the values of an IN list that are outside it', async () =
   await checker.examines(1, 'UPDATE doc SET j = j WHERE id IN (1, 2, 3, 4) AND id >= 4');
 });
 
-test('IS NOT NULL gives a range', async () => {
+test('IS NOT NULL on an indexed column uses a range scan', async () => {
   await checker.examines(4, 'SELECT * FROM doc WHERE voided IS NOT NULL');
   await checker.agrees('SELECT id FROM doc WHERE NOT (voided IS NOT NULL)');
 });
@@ -61,7 +61,7 @@ test('the expression of an indexed generated column uses the index', async () =>
   await checker.agrees('SELECT id * 2 FROM doc WHERE id < 5 GROUP BY id * 2 ORDER BY id * 2');
 });
 
-test('a false condition reads nothing, and its cached plan also serves a true one', async () => {
+test('a constant false condition reads no rows, and its cached plan stays correct when it is true', async () => {
   const report = (condition: string): string =>
     `SELECT * FROM (SELECT voided, COUNT(*) FROM doc GROUP BY voided) report WHERE ${condition}`;
   for (const value of [0, 1, 0]) await checker.examines(value * 400, report(`${value} = 1`));
@@ -70,7 +70,7 @@ test('a false condition reads nothing, and its cached plan also serves a true on
   await checker.examines(0, 'DELETE FROM doc WHERE 1 = 0');
 });
 
-test('a common table expression with several references computes only the rows that they keep', async () => {
+test('a CTE with several references computes only the rows that pass the filters of those references', async () => {
   const totals = 'WITH totals AS (SELECT id, SUM(twice) total FROM doc GROUP BY id)';
   const both = `${totals} SELECT * FROM totals a, totals b WHERE a.id = 5 AND a.total > 0`;
   await checker.examines(3, `${both} AND b.id IN (6, 7) AND b.total > 12`);
@@ -80,7 +80,7 @@ test('a common table expression with several references computes only the rows t
   assert.deepEqual(third, ['["400"]']);
 });
 
-test('estimates know outer joins, unions and keys that every branch of an OR has', async () => {
+test('row estimates are within a factor of 3 for outer joins, unions and join keys inside an OR', async () => {
   const estimates: readonly (readonly [string, number])[] = [
     ['SELECT a.id FROM doc a LEFT JOIN doc b ON b.voided = a.id WHERE b.id IS NULL', 396],
     ['SELECT a.id FROM doc a, doc b WHERE (a.id = b.id AND a.half < 100) OR (a.id = b.id AND b.half >= 100)', 400],

@@ -64,10 +64,10 @@ test('a join does not read the keys that cannot match', () =>
     'SELECT s.buyer FROM sale s JOIN buyer b ON b.id = s.buyer WHERE b.id < 2000 ORDER BY s.buyer DESC LIMIT 2',
   ]));
 
-test('a subquery with few distinct keys is joined by them', () =>
+test('an IN subquery with few distinct values drives index lookups into the outer table', () =>
   allExamine(100, ['SELECT id FROM sale WHERE id IN (SELECT town FROM buyer WHERE town BETWEEN 7 AND 7)']));
 
-test('a LIMIT without order does not wait for an index merge', () =>
+test('a LIMIT without ORDER BY reads few rows instead of running a whole index merge', () =>
   allExamine(25, ['SELECT 1 FROM buyer WHERE id > 2990 OR town IN (1, 2, 3) LIMIT 1']));
 
 test('contradictory comparisons read nothing, and their cached plan stays correct for other values', async () => {
@@ -107,7 +107,7 @@ test('the expression of an indexed generated column is recognized in ORDER BY an
   await checker.agrees('SELECT DISTINCT total * 2 FROM sale ORDER BY total * 2 LIMIT 3');
 });
 
-test('a quoted number, FOUND_ROWS() and ROW_COUNT() give ranges', () =>
+test('comparing a key with a quoted number, FOUND_ROWS() or ROW_COUNT() uses a range scan', () =>
   allExamine(5, [
     "UPDATE sale s JOIN buyer b ON b.id = s.buyer SET s.shop = s.shop WHERE b.id = '8'",
     'SELECT COUNT(*) < 2 FROM sale WHERE id = FOUND_ROWS()',

@@ -41,7 +41,7 @@ after(() => checker.close());
 
 const TABLES = ['plain_ids', 'low_ids', 'high_ids', 'one_high_id', 'split_ids'];
 
-test('keyset pagination within a value of an index reads one page', async () => {
+test('keyset pagination by primary key within one secondary index value reads only one page of rows', async () => {
   for (const table of TABLES) {
     for (const locking of ['', 'FOR UPDATE']) {
       const page = (rest: string): Promise<void> =>
@@ -106,7 +106,7 @@ test('a loose index scan finds the least and greatest primary key of each group'
   await checker.examines(20, 'SELECT owner, MIN(id) FROM low_ids WHERE owner = 7 OR owner IS NULL GROUP BY owner');
 });
 
-test('NULLs are read only if the conditions allow them', async () => {
+test('an index scan reads NULL entries only if the conditions can match NULL', async () => {
   await checker.examines(12, 'SELECT note FROM low_ids WHERE owner IN (7, 9) OR owner <=> 11');
   await checker.examines(0, 'SELECT note FROM low_ids WHERE owner IS NULL AND owner < 5');
 });

@@ -31,11 +31,11 @@ const FAULTS: readonly (readonly [title: string, plan: LogicalPlan, message: Reg
 ];
 
 describe('the plan verifier', () => {
-  it('accepts a filter that was pushed to its table', () => {
+  it('the plan verifier accepts a rewrite that pushes a filter down to its table', () => {
     const pushed = select(join('inner', left, select(right, [columnOf(b)]), []), [random]);
     assert.doesNotThrow(() => verifyRewrite('tested', original, pushed));
   });
 
   for (const [title, plan, message] of FAULTS)
-    it(`reports ${title}`, () => assert.throws(() => verifyRewrite('tested', original, plan), message));
+    it(`the plan verifier reports ${title}`, () => assert.throws(() => verifyRewrite('tested', original, plan), message));
 });

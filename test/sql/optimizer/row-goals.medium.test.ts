@@ -81,7 +81,7 @@ test('MIN and MAX read the first matching row', async () => {
   ]);
 });
 
-test('few rows are looked up in views, joins and nested subqueries', () =>
+test('a small outer table uses index lookups into views, joins and nested subqueries', () =>
   allExamine(40, [
     'SELECT p.id, v.name FROM pick p JOIN offered v ON v.id = p.x',
     'SELECT p.id, v.name FROM pick p LEFT JOIN sold v ON v.id = p.x',
@@ -112,7 +112,7 @@ test('IN and NOT IN subqueries use lookups for few outer rows, and distinguish N
   await checker.agrees('SELECT id FROM pick WHERE x NOT IN (SELECT buyer FROM sale WHERE total < 0)');
 });
 
-test('a join below DISTINCT reads one match per row if its other table is only tested', async () => {
+test('a join under DISTINCT stops at the first match if it selects no column of the inner table', async () => {
   const joined = 'FROM buyer b JOIN sale s ON s.shop = b.id';
   await allExamine(100, [
     `SELECT DISTINCT b.id, b.name ${joined} ORDER BY b.id LIMIT 1`,
@@ -123,7 +123,7 @@ test('a join below DISTINCT reads one match per row if its other table is only t
   await checker.agrees(`SELECT DISTINCT b.id, s.total ${joined} ORDER BY b.id, s.total LIMIT 5`);
 });
 
-test('a range of one join key narrows the other', async () => {
+test('a range condition on one side of a join equality also narrows the scan of the other side', async () => {
   await checker.examines(
     60,
     'SELECT b.id FROM buyer b WHERE EXISTS (SELECT 1 FROM sale s WHERE s.id = b.id AND s.id > 890)',
@@ -145,7 +145,7 @@ test('an ordered join looks unique keys up in batches, and keeps the order when 
   await checker.agrees(page);
 });
 
-test('a column that equals a constant does not affect the order', async () => {
+test('a column that equals a constant does not prevent ORDER BY from using index order', async () => {
   await checker.examines(300, 'SELECT id FROM sale WHERE total = 5 ORDER BY total, id DESC LIMIT 2');
   await checker.agrees('SELECT id, name FROM buyer WHERE name = 0 ORDER BY name, id LIMIT 5');
 });

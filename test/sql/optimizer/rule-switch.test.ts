@@ -13,7 +13,7 @@ describe('shoal_disabled_optimizer_rules', () => {
 
   after(() => sql.close());
 
-  it('switches a rule off, also for a statement whose plan is cached', async () => {
+  it('a disabled optimizer rule is not applied, even to a statement with a cached plan', async () => {
     // Only column pruning keeps the product from being computed.
     const query = 'SELECT a FROM (SELECT a, a * 9223372036854775807 AS unused FROM t) d';
     for (let run = 0; run < 3; run++) assert.deepEqual((await sql.query(query)).rows, [['2']]);
@@ -23,7 +23,7 @@ describe('shoal_disabled_optimizer_rules', () => {
     assert.deepEqual((await sql.query(query)).rows, [['2']]);
   });
 
-  it('refuses an unknown rule', async () => {
+  it('disabling an unknown optimizer rule fails', async () => {
     await assert.rejects(sql.query("SET shoal_disabled_optimizer_rules = 'decorrelate,pushdown'"), { errno: 1231 });
   });
 });

@@ -63,7 +63,7 @@ test('a skip scan reads the range of the second column for each value of the fir
   assert.doesNotMatch(await checker.plan('SELECT * FROM visit WHERE code = 3 FOR UPDATE'), /skip scan/);
 });
 
-test('skipping sees uncommitted writes, and ends when there are far more groups than expected', async () => {
+test('a skip scan sees uncommitted writes, and stops skipping if there are far more groups than estimated', async () => {
   await checker.run('BEGIN');
   await checker.run('UPDATE visit SET shop = id, code = 15 WHERE id <= 200');
   for (const query of ['SELECT id FROM visit WHERE code = 15', 'SELECT shop, MIN(code) FROM visit GROUP BY shop']) {

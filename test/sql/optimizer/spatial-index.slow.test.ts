@@ -10,7 +10,7 @@ import { PlanChecker } from './plan-checker.ts';
 const box = (x: number, y: number, side: number): string =>
   `'POLYGON((${x} ${y},${x + side} ${y},${x + side} ${y + side},${x} ${y + side},${x} ${y}))'`;
 
-test('a search examines the rows near its geometry', async (t) => {
+test('a spatial index search examines only the rows near the search geometry', async (t) => {
   const [x, y] = ['(n % 60)', '(n DIV 60)'];
   const checker = await PlanChecker.open([
     {

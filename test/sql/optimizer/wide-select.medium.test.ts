@@ -6,7 +6,7 @@ const ITEMS = 16_000;
 /** Comparing each item with all earlier ones exceeds this ratio at that length. */
 const MAX_RATIO = 6;
 
-it('binds equally named items and aggregates in about the time of other select items', async (context) => {
+it('many same-named select items or aggregates are resolved about as fast as other select items', async (context) => {
   const sql = await SqlHarness.open();
   context.after(() => sql.close());
   const cpuOf = async (item: (i: number) => string): Promise<number> => {

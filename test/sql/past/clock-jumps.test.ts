@@ -55,7 +55,7 @@ test('timestamps that are far ahead advance with the monotonic clock until the w
   assert.equal(await timestampMs(), clock.nowMs());
 });
 
-test('the locks of a long transaction live on while timestamps are ahead', async () => {
+test('the locks of a long transaction do not expire while timestamps are ahead of the wall clock', async () => {
   const { clock, storage, jump } = await open();
   await jump();
   const begin = async () => storage.begin(await storage.currentTs(), { mode: 'pessimistic', maxMemoryBytes: 1024 });
@@ -83,7 +83,7 @@ test('a GC barrier lives for its TTL whatever the wall clock does', () => {
   assert.equal(live(), 0);
 });
 
-test('AS OF translates times since the jump, refuses times in it, and takes earlier ones as they are', async (t) => {
+test('AS OF adjusts times after a clock jump, refuses times within it, and leaves earlier ones unchanged', async (t) => {
   const { clock, storage, jump } = await open();
   const sql = await SqlHarness.open(storage, { ...realEnv, clock });
   t.after(() => sql.close());
@@ -133,7 +133,7 @@ function movableWallClock(t: TestContext): { aheadMs: number } {
   return state;
 }
 
-test('a restore to a time after the jump is refused, and works with the TSO', async (t) => {
+test('after a clock jump, a restore to a wall-clock time is refused, but one to a TSO timestamp works', async (t) => {
   const wall = movableWallClock(t);
   const disk = new MemoryDisk();
   await using old = await openBackedServer(disk, '11111111-2222-4333-8444-555555555555');

@@ -61,7 +61,7 @@ test('FLASHBACK TO TIMESTAMP works across TRUNCATE, rebuilds and new indexes, wi
   await check('SELECT LAST_INSERT_ID()', '4');
 });
 
-test('a table of several pages is rewound inside a transaction, which can be rolled back', async (t) => {
+test('FLASHBACK TO TIMESTAMP of a large table inside a transaction can be rolled back', async (t) => {
   const { run, check, reader } = await open(
     t,
     `CREATE TABLE t (id INT PRIMARY KEY, u INT UNIQUE); SET cte_max_recursion_depth = 2000;
@@ -74,7 +74,7 @@ test('a table of several pages is rewound inside a transaction, which can be rol
   await check('ROLLBACK; SELECT COUNT(*) FROM t WHERE id = u', '0');
 });
 
-test('under READ COMMITTED, other sessions cannot insert into a table that is being rewound', async (t) => {
+test('under READ COMMITTED, other sessions cannot insert into a table during its FLASHBACK', async (t) => {
   const { run, reader } = await open(t, 'CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES (1), (9)');
   await run('SET TRANSACTION ISOLATION LEVEL READ COMMITTED; BEGIN; FLASHBACK TABLE t TO TIMESTAMP @t');
   let isInserted = false;
@@ -88,7 +88,7 @@ test('under READ COMMITTED, other sessions cannot insert into a table that is be
   await inserting;
 });
 
-test('foreign keys are checked once all tables are rewound', async (t) => {
+test('FLASHBACK TO TIMESTAMP checks foreign keys only after it has restored all tables', async (t) => {
   const { run, check, fails } = await open(
     t,
     `CREATE TABLE p (id INT PRIMARY KEY, u INT UNIQUE); CREATE TABLE c (p INT REFERENCES p (id) ON DELETE CASCADE);

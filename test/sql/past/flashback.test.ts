@@ -113,7 +113,7 @@ test('a single table can be recovered from a dropped database', async (t) => {
   await check('SELECT COUNT(*) FROM e.t', '2');
 });
 
-test('a placement policy that was dropped meanwhile is left out', async (t) => {
+test('FLASHBACK omits a placement policy that has been dropped in the meantime', async (t) => {
   const { run, warnings } = await open(t);
   await run('CREATE PLACEMENT POLICY p FOLLOWERS = 2; ALTER TABLE t PLACEMENT POLICY = p');
   await run('DROP TABLE t; DROP PLACEMENT POLICY p; FLASHBACK TABLE t');
@@ -121,7 +121,7 @@ test('a placement policy that was dropped meanwhile is left out', async (t) => {
   assert.doesNotMatch((await run('SHOW CREATE TABLE t')).join(), /PLACEMENT/);
 });
 
-test('a recovered table does not delete its expired rows', async (t) => {
+test('a table with a TTL does not delete its expired rows after FLASHBACK recovers it', async (t) => {
   const { run, warnings } = await open(t);
   await run('CREATE TABLE e (at DATETIME) TTL = at + INTERVAL 1 DAY; DROP TABLE e; FLASHBACK TABLE e');
   assert.match(await warnings(), /TTL_ENABLE = 'OFF'/);
@@ -139,7 +139,7 @@ test('a dropped table cannot be recovered after the GC life time, even if that i
   assert.ok(await isEmptyRange(storage.snapshot(await storage.currentTs()), recordRange(table.id)));
 });
 
-test('a flashback that loses the race with the destruction of the rows fails', async (t) => {
+test('FLASHBACK fails if the rows of the dropped table are purged while it runs', async (t) => {
   const { run, fails, layer, storage } = await open(t);
   const { catalog } = layer;
   await run('DROP TABLE t');

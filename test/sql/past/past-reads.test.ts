@@ -192,7 +192,7 @@ for (const start of ['BEGIN', 'START TRANSACTION WITH CONSISTENT SNAPSHOT', 'SET
   });
 }
 
-test('commands read at tidb_snapshot, and those that write are refused', async () => {
+test('under tidb_snapshot, CHECKSUM TABLE reads old data, and IMPORT, CREATE USER and OPTIMIZE fail', async () => {
   const checksums = async () => [
     await rowsOf(connection, `CHECKSUM TABLE ${table}`),
     await rowsOf(connection, `ADMIN CHECKSUM TABLE ${table}`),
@@ -207,7 +207,7 @@ test('commands read at tidb_snapshot, and those that write are refused', async (
   await connection.query("SET tidb_snapshot = ''");
 });
 
-test('AS OF applies despite comments, to called functions, and to a chained transaction', async () => {
+test('AS OF works with comments between its keywords, in stored functions, and after COMMIT AND CHAIN', async () => {
   assert.deepEqual(await values(`SELECT v FROM ${table} AS /* a */ OF -- b\n TIMESTAMP '${early}'`), [10]);
   await connection.query(`START TRANSACTION READ ONLY AS OF TIMESTAMP '${early}'`);
   await connection.query('COMMIT AND CHAIN');

@@ -16,7 +16,7 @@ async function open(t: TestContext) {
   return server;
 }
 
-test('a write reads only the tables with AS OF TIMESTAMP in the past', async (t) => {
+test('a write statement reads historical data only from the tables that have AS OF TIMESTAMP', async (t) => {
   const { run, check } = await open(t);
   await run('DELETE FROM t WHERE id < 3; UPDATE t SET v = 0');
   await run(`BEGIN; INSERT INTO t SELECT * FROM ${OLD} AS old WHERE id NOT IN (SELECT id FROM t)`);
@@ -27,7 +27,7 @@ test('a write reads only the tables with AS OF TIMESTAMP in the past', async (t)
   await check(`REPLACE INTO t SELECT * FROM ${OLD}; SELECT id, v FROM t ORDER BY id`, '1 10', '2 20', '3 30');
 });
 
-test('every access path reads the past, with and without pushdown', async (t) => {
+test('AS OF TIMESTAMP returns historical rows through every access path, with and without pushdown', async (t) => {
   const { run, check } = await open(t);
   await run('DELETE FROM t; INSERT INTO t VALUES (2, 99, NULL); DROP VIEW big; CREATE TABLE got (n INT)');
   const queries = {
@@ -60,7 +60,7 @@ test('CREATE TABLE copies a dropped table, also in a procedure and with a placeh
   await check('CALL undo_at(@t); SELECT v FROM t WHERE id = 20', '30');
 });
 
-test('a write is refused if it cannot read the past', async (t) => {
+test('a write with AS OF fails for system or temporary tables, under tidb_snapshot, and after GC', async (t) => {
   const { run, fails, pass } = await open(t);
   await fails(`CREATE TABLE c SELECT * FROM information_schema.TABLES AS OF TIMESTAMP @t`, 8135, /no history/);
   await fails(`CREATE TEMPORARY TABLE t (id INT); CREATE TABLE c SELECT * FROM ${OLD}`, 8135, /no history/);

@@ -45,7 +45,7 @@ test('a longer GC life time does not make garbage collected versions readable', 
   await assert.rejects((await start()).sql.query(PAST), { errno: 9006 });
 });
 
-test('a reader keeps a dropped table until it is older than the maximum wait', async (t) => {
+test('an open transaction delays GC of a dropped table for at most tidb_gc_max_wait_time', async (t) => {
   const { sql, reader, storage, layer, pass } = await open(t);
   const table = layer.catalog.snapshot().table('d', 't') ?? assert.fail();
   const storedRows = async (): Promise<number> =>

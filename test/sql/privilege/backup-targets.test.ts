@@ -11,7 +11,7 @@ import { createLogger, realEnv, realOutsideFiles } from '../../../base/index.ts'
 import { startSqlServer } from '../session/sql-server.ts';
 import { openMemoryStore } from '../support/memory-store.ts';
 
-test('BACKUP_ADMIN stays inside secure_file_priv, and does not borrow the credentials of the server', async (t) => {
+test('an account with BACKUP_ADMIN is limited to secure_file_priv, and cannot use server credentials', async (t) => {
   const directory = await realpath(await mkdtemp(join(tmpdir(), 'shoal-targets-')));
   const allowed = join(directory, 'allowed');
   await mkdir(allowed);

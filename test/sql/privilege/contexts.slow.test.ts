@@ -54,7 +54,7 @@ describe('privileges of statements in every context', () => {
     });
   }
 
-  it('every kind of statement has run, and no context has refused most statements', (t) => {
+  it('the privilege tests have run every kind of statement, and enough cases in each calling context', (t) => {
     t.diagnostic([...cellsRun].map(([name, count]) => `${name}: ${count}`).join(', '));
     assert.deepEqual(
       (isSampled ? cases.map(({ kind }) => kind) : STATEMENT_KINDS).filter((kind) => !kindsRun.has(kind)),

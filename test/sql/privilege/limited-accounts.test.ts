@@ -63,7 +63,7 @@ test('INSERT … SELECT … FOR UPDATE needs more than the SELECT privilege on i
   await assert.rejects(connection.query('INSERT INTO own.t SELECT a FROM d.t FOR UPDATE'), { errno: 1142 });
 });
 
-test('ROLE_ADMIN does not reach SYSTEM_USER through a role of a role', async () => {
+test('an account with ROLE_ADMIN cannot obtain SYSTEM_USER through a nested role', async () => {
   await root.query(
     'CREATE ROLE outer_role, inner_role; GRANT SYSTEM_USER ON *.* TO inner_role; GRANT inner_role TO outer_role',
   );
@@ -171,7 +171,7 @@ test('lists of statements show neither passwords nor keys', async () => {
   }
 });
 
-test('deciding which rows expire needs the DELETE privilege', async () => {
+test('changing which rows the TTL of a table expires needs the DELETE privilege', async () => {
   await root.query("CREATE TABLE d.expiring (at DATE) TTL = at + INTERVAL 1 YEAR TTL_ENABLE = 'OFF'");
   const { connection } = await account('ALTER ON d.expiring');
   const alter = (change: string, client = connection): Promise<unknown> =>

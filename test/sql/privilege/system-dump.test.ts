@@ -45,7 +45,7 @@ async function openDump(options: object = {}): Promise<Connection> {
   return dump;
 }
 
-test("MySQL's grant tables become accounts, and what is not loaded is named", async () => {
+test("loading a dump of MySQL's grant tables creates the accounts, and reports what it skips", async () => {
   const dump = await openDump();
   await dumpTable(dump, 'db', 'Host Db User Select_priv Grant_priv', "('%','shop','reader','Y','N')");
   await dumpTable(
@@ -110,7 +110,7 @@ test("MySQL's grant tables become accounts, and what is not loaded is named", as
   ]);
 });
 
-test("MariaDB's grant tables become accounts", async () => {
+test("loading a dump of MariaDB's grant tables creates the accounts", async () => {
   const dump = await openDump();
   const aria = "ENGINE=Aria DEFAULT CHARSET=utf8mb3 PAGE_CHECKSUM=1 TRANSACTIONAL=1 COMMENT='Users'";
   const maria = `{"access":257,"plugin":"mysql_native_password","authentication_string":"${HASH}","default_role":"staff"}`;
@@ -138,7 +138,7 @@ test('a dump needs the privileges of the account statements, and cannot create t
   await assert.rejects(root.query("INSERT INTO user (Host, User) VALUES ('%', 'plain')"), { errno: 1288 });
 });
 
-test('the text of a privilege column never becomes SQL', async () => {
+test('a privilege column in a dumped grant table cannot inject SQL', async () => {
   const dump = await openDump();
   await dump.query('CREATE USER plain');
   await dumpTable(dump, 'user', USER_COLUMNS, "('%','odd','N','caching_sha2_password','','N',NULL)");

@@ -11,7 +11,7 @@ import { SqlHarness } from '../support/sql-harness.ts';
 import { checkCases, checkRandomQueries } from './tikv/checks.ts';
 import type { Client } from './tikv/session.ts';
 
-test('pushdown to TiKV changes no outcome', async (context) => {
+test('queries have the same outcome with and without pushdown to TiKV', async (context) => {
   const { storage, driver } = await openNetworkedCluster(context, 1, { isTikvOnly: true });
   const cluster = clusterViewOf(new LocalPdClient(driver));
   const settings = { version: '0.1.0', systemTimeZone: 'UTC', variables: { shoal_verify_plans: 1 } };

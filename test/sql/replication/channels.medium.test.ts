@@ -51,7 +51,7 @@ async function eventsFrom(connection: typeof pair.source, { file, position }: { 
   );
 }
 
-test('a batch commits once, and the binlog has its transactions under their own GTIDs and server id', async () => {
+test('a replica commits several source transactions together, but logs each with its GTID and server id', async () => {
   await pair.onReplica('STOP REPLICA');
   const own = await firstRow(pair.replica, 'SHOW MASTER STATUS');
   const start = await pair.sourceEnd();
@@ -86,7 +86,7 @@ test('a batch commits once, and the binlog has its transactions under their own 
 });
 
 for (const options of [{ hasOrderRecords: true }, { memoryBytes: 1024 }]) {
-  test(`the binlog also splits a batch with ${JSON.stringify(options)}`, async () => {
+  test(`transactions applied in one batch are logged separately with ${JSON.stringify(options)}`, async () => {
     const own = await openLoggedServer(options);
     await own.log([`CREATE DATABASE ${database}`, `CREATE TABLE ${database}.t (id INT PRIMARY KEY, u INT UNIQUE)`]);
     const start = await pair.sourceEnd();

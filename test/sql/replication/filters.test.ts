@@ -26,7 +26,7 @@ function admitted(rules: string): string {
   return tables.filter((name) => filter.admitsRows(...(name.split('.') as [string, string]))).join(' ');
 }
 
-test('the older spellings set the same options', () => {
+test('CHANGE MASTER and STOP SLAVE mean the same as their SOURCE and REPLICA forms', () => {
   const newer =
     "SOURCE_HOST = 'h', SOURCE_SSL_VERIFY_SERVER_CERT = 2, GET_SOURCE_PUBLIC_KEY = 1, SOURCE_HEARTBEAT_PERIOD = 1.5, IGNORE_SERVER_IDS = (3, 4)";
   const settings = settingsOf(`CHANGE REPLICATION SOURCE TO ${newer}`);
@@ -80,7 +80,7 @@ test('statements are filtered by the objects that they change', () => {
   assert.equal(admits('GRANT SELECT ON a.t TO u', 'a'), false);
 });
 
-test('a statement replaces only the rules that it names', () => {
+test('CHANGE REPLICATION FILTER replaces only the rules that it names', () => {
   const rules = rulesOf(
     'REPLICATE_DO_DB = ()',
     rulesOf('REPLICATE_DO_DB = (a), REPLICATE_REWRITE_DB = ((a, b), (a, c))'),

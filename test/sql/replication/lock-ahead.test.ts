@@ -18,7 +18,7 @@ function event(kind: ReplayedRows['kind'], row: ReplayedRow): ReplayedRows {
   return rows;
 }
 
-test('the rows of a batch are read and locked together', async () => {
+test('the replication applier reads and locks the rows of a batch together, not one by one', async () => {
   const stores = await Stores.open({ seed: 7, stores: 1 });
   const client = stores.client();
   const { session } = await openGateway(stores, client, [

@@ -12,7 +12,7 @@ function selected(sql: string, protectsExcluded = false): string | undefined {
   return text?.toString().replace(/ +/g, ' ').trim();
 }
 
-test('statements about selected objects and accounts are unchanged', () => {
+test('partial replication leaves statements on selected objects and accounts unchanged', () => {
   const statements = [
     'DROP DATABASE my_shop',
     'CREATE TABLE c (a INT, FOREIGN KEY (a) REFERENCES p (a))',
@@ -24,7 +24,7 @@ test('statements about selected objects and accounts are unchanged', () => {
   for (const sql of statements) assert.equal(selected(sql), sql);
 });
 
-test('statements about other objects and accounts are left out', () => {
+test('partial replication skips statements on unselected objects and accounts', () => {
   const statements = [
     'DROP DATABASE other',
     'DROP PROCEDURE other.p',
@@ -67,7 +67,7 @@ test('a statement that involves both selected and unselected objects fails with 
   for (const sql of statements) assert.throws(() => selected(sql, true), { errno: 13121 }, sql);
 });
 
-test('a malformed selection is refused', () => {
+test('a malformed list of objects to replicate is refused', () => {
   assert.deepEqual(parseReplicaSelections(JSON.stringify({ AB: SELECTION })), new Map([['ab', SELECTION]]));
   for (const text of ['{', '[]', '{"1": {}}', JSON.stringify({ 1: { ...SELECTION, exclude: [] } })]) {
     assert.equal(parseReplicaSelections(text), undefined, text);

@@ -21,7 +21,7 @@ function decodeAll(stream: readonly Buffer[]) {
   return stream.flatMap((event) => [...decoder.decode(event)]).filter(({ transaction }) => transaction !== undefined);
 }
 
-test('events become transactions, and a large transaction several chunks', () => {
+test('binlog events are grouped into transactions, and a large transaction is split into chunks', () => {
   const chunks = decodeAll(events);
   assert.deepEqual(
     chunks.map(

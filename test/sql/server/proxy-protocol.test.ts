@@ -107,7 +107,7 @@ test('malformed and oversized headers are refused', () => {
     assert.throws(() => originOf('10.1.0.1').take(header), { errno: 1130, message: /is invalid/ }, header.toString());
 });
 
-test('the time limit counts from the start of the connection until the header is complete', () => {
+test('the PROXY header timeout runs from the start of the connection until the header is complete', () => {
   const origin = originOf('10.1.0.1');
   origin.take(Buffer.from('PROXY UNKN'));
   assert.deepEqual([origin.isOverdue(5000), origin.isOverdue(5001)], [false, true]);

@@ -208,7 +208,7 @@ test('bound parameters keep value and type', async () => {
   assert.match(String(row?.['p5']), /^2026-02-2\d \d\d:02:03.456000$/);
 });
 
-test('a statement is executed again without types being sent', async () => {
+test('a prepared statement can be executed again without resending its parameter types', async () => {
   const statement = await connection.prepare('echo ?');
   for (const value of ['a', 'b', null, 'c']) {
     const [rows] = await statement.execute([value]);

@@ -118,7 +118,7 @@ test('values that match the actual behaviour, and harmless tuning options, raise
     assert.deepEqual(await warningsOf(statement), [], statement);
 });
 
-test('a second factor does not replace the password', async () => {
+test('a second authentication factor does not replace the password of the account', async () => {
   const hash = "SELECT authentication_string FROM mysql.user WHERE user = 'u'";
   const first = await rowsOf(hash);
   await sql.query("ALTER USER u ADD 2 FACTOR IDENTIFIED BY 'second'");

@@ -41,7 +41,7 @@ test('the cache keeps a bounded number of closed prepared statements', () => {
   assert.equal(find(cache, 'SELECT -1'), stillOpen);
 });
 
-test('a statement that may contain a password is not shared', () => {
+test('a prepared statement that may contain a password is not shared between sessions', () => {
   const cache = new PreparedTextCache(Infinity);
   const sql = "CREATE USER u IDENTIFIED BY 'secret'";
   assert.notEqual(open(cache, sql), find(cache, sql));

@@ -150,7 +150,7 @@ test('a bulk load checks column privileges and READ ONLY like a small load', asy
   assert.deepEqual(await row('SELECT COUNT(*) FROM r'), [0]);
 });
 
-test('a duplicate primary key at the start of a batch of locks is skipped', async () => {
+test('a load skips a duplicate primary key in the first row of a batch of locked rows', async () => {
   await connection.query('CREATE TABLE batch_start (id INT PRIMARY KEY, n INT, t VARCHAR(450))');
   const info = await load(
     'INTO TABLE batch_start',

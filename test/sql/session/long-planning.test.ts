@@ -50,7 +50,7 @@ async function beside<T>(sql: string, statement: () => Promise<T>): Promise<T> {
   return answer;
 }
 
-test('a query reads what was committed while it was planned', async () => {
+test('a query sees rows that another session committed while the query was being planned', async () => {
   await client.query('CREATE TABLE a (id INT PRIMARY KEY)');
   const rows = await beside('INSERT INTO a VALUES (1)', () => rowsOf(client, `SELECT * ${LONG} FROM a`));
   assert.deepEqual(rows, [{ id: 1 }]);

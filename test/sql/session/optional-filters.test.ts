@@ -22,7 +22,7 @@ for (const partitions of [
   '',
   'PARTITION BY RANGE (id) (PARTITION p VALUES LESS THAN (50), PARTITION q VALUES LESS THAN MAXVALUE)',
 ]) {
-  test(`filters that parameters switch on and off return the correct rows ${partitions}`, async (t) => {
+  test(`conditions enabled or disabled by parameter values return the correct rows ${partitions}`, async (t) => {
     const server = await startSqlServer();
     t.after(() => server.close());
     const connection = await server.connect({ multipleStatements: true });

@@ -72,7 +72,7 @@ test('all types keep their values through Parquet export and import', async () =
   assert.equal((await readFile(pathOf('one.parquet'))).toString('latin1', 0, 4), 'PAR1');
 });
 
-test('large results come in several row groups', async () => {
+test('a large result is exported as several Parquet row groups', async () => {
   await connection.query(
     'CREATE TABLE digit (d INT); INSERT INTO digit VALUES (0), (1), (2), (3), (4), (5), (6), (7), (8), (9)',
   );
@@ -85,7 +85,7 @@ test('large results come in several row groups', async () => {
   ]);
 });
 
-test('a result without rows is a file without rows', async () => {
+test('exporting an empty result writes a Parquet file with no rows', async () => {
   await connection.query(`SELECT 1 AS a LIMIT 0 INTO OUTFILE '${pathOf('none.parquet')}' FORMAT 'parquet'`);
   await connection.query('CREATE TABLE none (a INT)');
   await connection.query(`IMPORT INTO none FROM '${pathOf('none.parquet')}' FORMAT 'parquet'`);
@@ -184,7 +184,7 @@ test('values keep their meaning in TIME, BIT, YEAR and BINARY columns', async ()
   );
 });
 
-test('a duration stays a count of its units in a numeric column', async () => {
+test('a Parquet duration is loaded into a numeric column as its number of time units', async () => {
   await connection.query(`
     CREATE TABLE counted (seconds BIGINT);
     LOAD DATA INFILE '${pathOf('typed.parquet')}' FORMAT PARQUET INTO TABLE counted (seconds, @a, @a, @a, @a, @a, @a, @a, @a)`);
@@ -242,7 +242,7 @@ test("IMPORT INTO takes TiDB's options, a byte-order mark and any line end", asy
     await assert.rejects(imported('', options), { errno });
 });
 
-test('FROM STREAM is strict, needs its end marker, and creates its table only with the rows', async () => {
+test('IMPORT FROM STREAM fails on invalid values or a missing end marker, and then creates no table', async () => {
   await connection.query('SET GLOBAL local_infile = 0; CREATE USER loader; GRANT SELECT, INSERT ON d.* TO loader');
   const send = (data: string, columns = 'id INT', client = connection): Promise<unknown> =>
     client.query({

@@ -47,7 +47,7 @@ describe('plan bindings', () => {
     return wasBound(connection);
   };
 
-  it('applies index hints and optimizer hints to every kind of statement', async () => {
+  it('a plan binding applies index hints and optimizer hints to every kind of statement', async () => {
     const where = 'WHERE a = 1 AND b > 0';
     for (const form of [
       `SELECT <hint> c FROM t <index> ${where}`,
@@ -74,7 +74,7 @@ describe('plan bindings', () => {
     }
   });
 
-  it('fixes the join order', async () => {
+  it('a plan binding can force the join order', async () => {
     const plain = 'SELECT t.c FROM u INNER JOIN t ON t.c = u.id WHERE t.a = 1';
     assert.deepEqual(await column(`EXPLAIN ${plain}`, 'table'), ['t', 'u']);
     for (const hinted of [
@@ -92,7 +92,7 @@ describe('plan bindings', () => {
     assert.deepEqual(await rowsOf(one, three), rows);
   });
 
-  it('matches regardless of values, quotes, case, comments and hints, in the same database', async () => {
+  it('a plan binding matches in its database regardless of literals, quotes, case, comments and hints', async () => {
     await one.query('CREATE BINDING USING SELECT status FROM t FORCE INDEX (b) WHERE a IN (?) AND b > ?');
     const other = 'select /*+ INDEX(t a) */ `status` from `t` /* page */ where A in (1, 2, 3) and b > -4;';
     assert.equal(await isBound(other), true);
@@ -102,7 +102,7 @@ describe('plan bindings', () => {
     assert.equal(await isBound(other), false);
   });
 
-  it('replaces the cached plans of text statements, prepared statements and procedures', async () => {
+  it('a plan binding replaces the cached plans of text statements, prepared statements and procedures', async () => {
     const other = await server.connect({ database: 'shop' });
     await one.query(`CREATE PROCEDURE p() ${QUERY}`);
     await other.query(`PREPARE s FROM '${QUERY}'`);
@@ -130,7 +130,7 @@ describe('plan bindings', () => {
     await check(false);
   });
 
-  it('keeps a session binding to its session, where it hides the global one', async () => {
+  it('a session plan binding applies only to its session, where it overrides the global one', async () => {
     const other = await server.connect({ database: 'shop' });
     await one.query(`CREATE SESSION BINDING USING ${HINTED}`);
     for (let i = 0; i < 3; i++) assert.deepEqual([await isBound(QUERY), await isBound(QUERY, other)], [true, false]);
@@ -141,7 +141,7 @@ describe('plan bindings', () => {
     assert.equal(await isBound(QUERY), true);
   });
 
-  it('never fails a statement because an index was dropped', async () => {
+  it('a statement still succeeds if its plan binding names a dropped index', async () => {
     await one.query('CREATE TABLE v (a INT, b INT, KEY (a), KEY (b)) SELECT a, b FROM t');
     await one.query('CREATE BINDING USING SELECT * FROM v FORCE INDEX (b) WHERE a = 1');
     await one.query('CREATE BINDING USING SELECT /*+ INDEX(v b) */ b FROM v WHERE a = 1');
@@ -152,7 +152,7 @@ describe('plan bindings', () => {
     assert.equal(await isBound('SELECT * FROM v WHERE a = 1'), true);
   });
 
-  it('applies a time limit', async () => {
+  it('a plan binding can set the execution time limit of a statement', async () => {
     await one.query('CREATE BINDING USING SELECT /*+ MAX_EXECUTION_TIME(1) */ SLEEP(0) FROM t');
     assert.deepEqual(await rowsOf(one, 'SHOW WARNINGS'), []);
     await assert.rejects(one.query('SELECT SLEEP(100) FROM t'), { errno: 3024 });
@@ -175,7 +175,7 @@ describe('plan bindings', () => {
     await assert.rejects(one.query(create), { errno: 1235 });
   });
 
-  it('lists bindings', async () => {
+  it('SHOW BINDINGS lists the plan bindings', async () => {
     await one.query(`CREATE GLOBAL BINDING USING ${HINTED}`);
     await one.query("CREATE GLOBAL BINDING USING DELETE FROM u WHERE c = 'it''s \\\\'");
     const [row] = await rowsOf(one, "SHOW GLOBAL BINDINGS LIKE 'select%'");
@@ -192,7 +192,7 @@ describe('plan bindings', () => {
     assert.deepEqual(await rowsOf(one, 'SHOW BINDINGS'), []);
   });
 
-  it('refuses invalid bindings', async () => {
+  it('creating an invalid plan binding fails', async () => {
     for (const [sql, errno] of [
       [`CREATE BINDING FOR ${QUERY} USING SELECT c FROM t WHERE a = 1`, 1105],
       ['CREATE BINDING USING INSERT INTO u VALUES (1, 1)', 1105],
@@ -209,14 +209,14 @@ describe('plan bindings', () => {
     assert.deepEqual(await column('SHOW WARNINGS', 'Message'), ['There is no session binding for this statement']);
   });
 
-  it('bounds the number of bindings', async () => {
+  it('creating more plan bindings than the limit fails', async () => {
     for (let i = 0; i < MAX_SESSION_BINDINGS; i++) await one.query(`CREATE BINDING USING SELECT 1 AS c${i}`);
     await assert.rejects(one.query('CREATE BINDING USING SELECT 1 AS more'), { errno: 1105 });
     await one.query('CREATE BINDING USING SELECT 2 AS c0');
     assert.equal((await rowsOf(one, 'SHOW BINDINGS')).length, MAX_SESSION_BINDINGS);
   });
 
-  it('checks the privileges of a bound statement', async () => {
+  it('privileges are still checked for a statement that has a plan binding', async () => {
     await one.query(`CREATE GLOBAL BINDING USING ${HINTED}`);
     await one.query('CREATE USER guest');
     await one.query('GRANT SELECT (a, b) ON shop.t TO guest');

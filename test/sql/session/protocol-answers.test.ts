@@ -63,7 +63,7 @@ test('preparing a write to a missing table fails with error 1146', async () => {
   assert.deepEqual(lines, [`ERR 1146 "#42S02Table 'db.nowhere' doesn't exist"`]);
 });
 
-test('after a reset the character sets are those of the server', async () => {
+test('after a connection reset, the session uses the default character sets of the server', async () => {
   const lines = await linesOf(LATIN1, async (to) => {
     await to.query('SELECT @@character_set_client, @@character_set_results');
     to.send(Command.RESET_CONNECTION);
@@ -84,7 +84,7 @@ test('a character set with multi-byte ASCII characters is refused as the client 
   assert.deepEqual(lines, [`2 ERR 1231 "#42000Variable 'character_set_client' can't be set to the value of 'ucs2'"`]);
 });
 
-test('names in commands come in the character set of the client', async () => {
+test('names in protocol commands are decoded in the client character set', async () => {
   const name = Buffer.from('spécs', 'latin1');
   const lines = await linesOf(LATIN1, async (to) => {
     await to.query(Buffer.concat([Buffer.from('CREATE DATABASE '), name]));
@@ -189,7 +189,7 @@ test('COM_STATISTICS reports the number of statements', async () => {
   assert.match(text, new RegExp(`Questions: ${server.sql.context.status.questions} `));
 });
 
-test('unconverted results have a stored definition in the character set of its client, as mysqldump expects', async () => {
+test('without result conversion, a definition is returned in the character set it was created in', async () => {
   const creator = await server.connect({ database: 'db', charset: 'latin1' });
   const dumper = await server.connect({ database: 'db' });
   await dumper.query('SET character_set_results = binary');

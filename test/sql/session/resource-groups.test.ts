@@ -62,7 +62,7 @@ async function unitsOf(group: string): Promise<number> {
   return Number(rows.find(({ name }) => name === group)?.['units'] ?? 0);
 }
 
-test('statements count for the group of their account, their session or their hint', async () => {
+test('a statement is charged to the resource group of its account, its session or its hint', async () => {
   await root.query('CREATE RESOURCE GROUP app RU_PER_SEC = 1000000; CREATE RESOURCE GROUP other RU_PER_SEC = 1000000');
   await root.query(
     'CREATE USER app RESOURCE GROUP app; GRANT ALL ON d.* TO app; GRANT RESOURCE_GROUP_USER ON *.* TO app',

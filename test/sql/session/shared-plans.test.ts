@@ -103,7 +103,7 @@ describe('the plan cache shared by sessions', () => {
     return Object.values(rows[0] ?? {})[0];
   };
 
-  it('a prepared statement is not planned again after it was closed', async () => {
+  it('a statement that is closed and prepared again reuses its cached plan', async () => {
     const run = (): Promise<unknown> => once('SELECT n FROM item WHERE id = ? AND n > 1', [1]);
     // The first connection plans once to describe the statement, and once for the types of its values.
     assert.deepEqual([await countPlanning(run), await countPlanning(run)], [2, 0]);
@@ -149,7 +149,7 @@ describe('the plan cache shared by sessions', () => {
     assert.equal(await countPlanning(run), 0);
   });
 
-  it('a closed statement is not reused under other settings', async () => {
+  it('the cached plan of a closed prepared statement is not reused under other session settings', async () => {
     await one.query('CREATE DATABASE depot');
     await one.query('CREATE TABLE depot.item (id INT PRIMARY KEY)');
     const cases: [sql: string, setup: string, usual: unknown, changed: unknown][] = [
@@ -178,7 +178,7 @@ describe('the plan cache shared by sessions', () => {
     assert.equal(await once(sql, []), 1);
   });
 
-  it('a closed statement follows changes of the schema and of statistics', async () => {
+  it('a statement that is closed and prepared again reflects changes of the schema and statistics', async () => {
     const sql = 'SELECT * FROM stock WHERE a > ?';
     await one.query('CREATE TABLE stock (a INT, KEY (a)) SELECT 1 AS a');
     assert.equal(await once(sql, [0]), 1);

@@ -75,7 +75,7 @@ async function assertSameRows(query: string): Promise<void> {
   }
 }
 
-test('conditions on names keep their collations and the privileges of the account', async () => {
+test('filters on names in system tables respect collations and the privileges of the account', async () => {
   for (const condition of [
     "table_schema = DATABASE() AND table_name = 'item'",
     "'App' = table_schema AND table_name = 'item  '",
@@ -97,7 +97,7 @@ test('conditions on names keep their collations and the privileges of the accoun
   }
 });
 
-test('each table applies filters to its own columns', async () => {
+test('each information_schema table returns the correct rows when filtered by its name columns', async () => {
   for (const query of [
     "#columns t WHERE table_name = 'item' AND column_name IN ('ID', 'Code')",
     "#statistics t WHERE table_schema = 'other' AND table_name = 'Item'",
@@ -171,7 +171,7 @@ async function visitedTables(t: TestContext, query: string, values?: string[]): 
   return count;
 }
 
-test('a query looks up the tables that its equalities and join keys name', async (t) => {
+test('a system table query visits only the tables named in its equalities and join keys', async (t) => {
   const one = "k.table_schema = DATABASE() AND k.table_name = 'Item'";
   const same = (alias: string): string =>
     `${alias}.constraint_schema = k.table_schema AND ${alias}.table_name = k.table_name`;
@@ -194,7 +194,7 @@ test('a query looks up the tables that its equalities and join keys name', async
   for (const [visits, query, values] of cases) assert.equal(await visitedTables(t, query, values), visits, query);
 });
 
-test('other conditions on names are tested before the rows of a table are built', async (t) => {
+test('non-equality filters on names are applied before the system table rows are built', async (t) => {
   const { mock } = t.mock.method(StatisticsManager.prototype, 'summary');
   const cases: readonly (readonly [tables: number, query: string, values?: string[]])[] = [
     [3, 'SELECT * FROM #tables WHERE table_schema = COALESCE(NULL, SCHEMA()) AND table_name = @name'],

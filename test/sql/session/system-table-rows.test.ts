@@ -22,7 +22,7 @@ const FIXTURE = [
   'INSERT INTO t VALUES (1, NULL)',
 ];
 
-test('each row provider has a table, and each of its fields is a column of a table that it serves', async (t) => {
+test('every generator of system table rows belongs to a table, and produces only declared columns', async (t) => {
   const columnsOf = new Map<RowProvider, Set<string>>();
   const fieldsOf = new Map<RowProvider, Set<string>>();
   const queries: string[] = [];

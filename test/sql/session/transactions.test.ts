@@ -225,7 +225,7 @@ test('READ ONLY refuses writes with 1792; SET TRANSACTION is for the next one on
   await control.rollback();
 });
 
-test('AND CHAIN begins the next transaction like the last', async () => {
+test('AND CHAIN starts a new transaction with the characteristics of the previous one', async () => {
   const { control } = await open();
   await control.start({ snapshot: false, readOnly: true });
   const previous = control.mode.characteristics;

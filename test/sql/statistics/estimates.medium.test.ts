@@ -181,7 +181,7 @@ test('sampling reads fewer rows when the row count is already known', async () =
   }
 });
 
-test('a value that fills many histogram buckets is estimated by their number', async () => {
+test('the row estimate for a value that spans many histogram buckets reflects the number of buckets', async () => {
   // 'paid' is less frequent than the average value, and 'new' on a single page makes the sample look incomplete.
   const stateOf = (i: number): string => (i < 5 ? 'new' : i % 199 === 0 ? 'failed' : i % 7 === 0 ? 'paid' : 'done');
   const { figures, count } = await known([int, text], 50_000, (i) => [i, stateOf(i)]);
@@ -191,7 +191,7 @@ test('a value that fills many histogram buckets is estimated by their number', a
   }
 });
 
-test('a column that follows the key gets a fair estimate for the values in pages that were not sampled', async () => {
+test('estimates are close for unsampled values of a column that is correlated with the primary key', async () => {
   const row = (i: number): readonly Datum[] => [i, Math.floor(i / 365)];
   const { table, collected } = await collectRows([int, int], 73_000, row, [], { wantedRows: 10_000 });
   const years = new CollectedEstimates(table, collected, collected.rows, constantsOnly).column(1);

@@ -63,7 +63,7 @@ test('statistics are collected automatically, and the row count follows DML and 
   await sql.close();
 });
 
-test('a collection does not erase the rows of an open transaction from the count', async () => {
+test('collecting statistics keeps the rows of an open transaction in the row count', async () => {
   const layer = await openSql({
     env: hurried,
     storage: await openTestStorage(),

@@ -209,7 +209,7 @@ test('a large scan does not displace the hot set', async () => {
   assert.ok(engine.cacheStatistics.sizeBytes <= 200 * 700);
 });
 
-test('a bulk load evicts nothing, and keys after its last key stay cached as absent', async () => {
+test('a bulk load evicts no cache entry, and the cache still knows that no keys follow its last key', async () => {
   const inner = new SlowScans();
   const engine = new CachedEngine(inner, { cachedRange: everything, quotaBytes: 100_000 });
   void engine.scan(everything, 1000, false);

@@ -78,7 +78,7 @@ async function openAll(world: SimulatedWorld, engine: CrashableEngine, machine: 
   return { store, storage: await openStorage({ regions: store.regions, oracle, clock, timers }), world };
 }
 
-test('a real store: power cuts lose no acknowledged transfer and no money', async () => {
+test('on a real store, power failures lose no acknowledged bank transfer and keep the total balance', async () => {
   for (const seed of [11, 12, 13, 14]) {
     const world = new SimulatedWorld(seed);
     const machine = world.machine('store');

@@ -125,7 +125,7 @@ test('another client rolls an async commit back if the range has changed between
 });
 
 for (const change of ['split', 'transfer'])
-  test(`a range watch blocks writers, and no longer reports the range as unchanged after a ${change}`, async () => {
+  test(`a key range under validation blocks writers, and no longer counts as unchanged after a ${change}`, async () => {
     const { stores, holder, settle, regionAt, intrude } = await open({ moves: change === 'transfer' });
     const watch = regionAt('c').rangeLocks.watch(holder.startTs, [{ range: RANGE, sinceTs: holder.startTs }]);
     await settle(() => watch.searched);
@@ -159,7 +159,7 @@ test('a locking scan does not treat a range as locked if it has changed since th
   assert.ok(((await settle(() => lockRange(holder))) ?? 0n) > holder.startTs);
 });
 
-test('a scan that reaches its limit locks nothing', async () => {
+test('a combined scan-and-lock request takes no range lock if it stops at its row limit', async () => {
   const { holder, settle, intrude } = await open();
   await settle(() => scanAndLock(holder, 1));
   await intrude();

@@ -31,7 +31,7 @@ async function readAll(stores: Stores, storage: Storage, reads?: ReadOptions): P
   return PAIRS.map(({ key }) => text(found.get(key)));
 }
 
-test('pairs are ingested despite lost and repeated requests, a split, a leader transfer and a crash', async () => {
+test('bulk ingestion succeeds despite lost and repeated requests, a split, a leader transfer and a crash', async () => {
   const stores = await Stores.open({ seed: 5, stores: 3 });
   const { storage, wire } = stores.client();
   await stores.now(storage);
@@ -83,7 +83,7 @@ test('a transaction that lost its lock on a free unique key does not overwrite t
   await assert.rejects(stores.world.settle(Promise.resolve(writer.commit())), { kind: 'aborted' });
 });
 
-test('a store rejects pairs from below its GC safe point', async () => {
+test('a store rejects bulk ingestion at a timestamp below its GC safe point', async () => {
   const stores = await Stores.open({ seed: 5, stores: 1 });
   const safePoint = await stores.now(stores.client().storage);
   const { regionId, epoch, peer } = await stores.leaderAt('a');

@@ -52,7 +52,7 @@ test('a node that has lost its majority stops reading its own replica', async ()
   await assert.rejects(world.settle(Promise.resolve(storage.getLatest(keyOf('a')))), { kind: 'unavailable' });
 });
 
-test('a node prefetches only after it has read from other stores several times', async () => {
+test('a combined SQL and storage node enables prefetching only after several reads from remote stores', async () => {
   const { stores, storage } = await openNode(4);
   const snapshot = storage.snapshot(await stores.now(storage));
   for (let i = 0; i < 200; i++) await stores.read(storage, 'a');
@@ -87,7 +87,7 @@ test('a transaction on a node keeps its locks for longer than their TTL', async 
   await assert.rejects(world.settle(Promise.resolve(waiting)), { kind: 'lock-wait-timeout' });
 });
 
-test('a local call yields once the event loop has been blocked, and fails if the store never responds', async () => {
+test('a call to the in-process store yields if the event loop was blocked, and fails without a response', async () => {
   const { stores, wire, world } = await openNode(7);
   const { clock, timers } = stores.cluster.node(OWN).machine;
   let [blockedMs, reply]: [number, unknown] = [0, undefined];
