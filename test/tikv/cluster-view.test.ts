@@ -59,7 +59,7 @@ test("every byte of a key is escaped in a request to PD's HTTP API", async () =>
   assert.equal((await api.regions({ start: 't+\xff' as Key }, 5)).size, 0);
 });
 
-test('a store has the state and the scores of PD', async () => {
+test('the status of a store shows the state and the scores that PD reports', async () => {
   const status = { leader_count: 4, leader_weight: 1, leader_score: 4, leader_size: 12 };
   respond = () => JSON.stringify({ stores: [{ store: { id: 1, state_name: 'Disconnected' }, status }] });
   const [store] = await view.stores();

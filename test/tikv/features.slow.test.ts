@@ -106,7 +106,7 @@ test('a TTL job deletes the expired rows and their index entries', async () => {
   await b.query('ALTER TABLE visit REMOVE TTL; ADMIN CHECK TABLE visit');
 });
 
-test('the past can be read, and FLASHBACK restores rows and dropped tables', async () => {
+test('stale reads return old data, and FLASHBACK restores rows and dropped tables', async () => {
   await a.query(
     "CREATE TABLE note (id INT PRIMARY KEY, v CHAR(1), KEY (v)); INSERT INTO note VALUES (1, 'a'), (2, 'b')",
   );
@@ -120,7 +120,7 @@ test('the past can be read, and FLASHBACK restores rows and dropped tables', asy
   assert.equal(await ask(a, 'SELECT * FROM note ORDER BY id'), '1,a 2,b');
 });
 
-test('a killed gateway leaves its prepared XA transaction, and nothing of an open one', async () => {
+test('when a SQL server is killed, its prepared XA transaction survives and its open one is rolled back', async () => {
   await a.query('CREATE TABLE account (id INT PRIMARY KEY, money INT); INSERT INTO account VALUES (1, 100), (2, 100)');
   await b.query("XA START 'x'; UPDATE account SET money = 101 WHERE id = 1; XA END 'x'; XA PREPARE 'x'");
   const holder = await connect(`${cluster.gateways[1]?.url}/moved`);

@@ -62,7 +62,7 @@ test('the dashboard shows every process, with the versions, disks and regions th
   for (const { store, disk } of stores) assert.ok((store?.regions ?? 0) > 0 && (disk?.freeBytes ?? 0) > 0);
 });
 
-test("the region tables have PD's sizes", async () => {
+test('the system tables for regions show the sizes that PD reports', async () => {
   await query('SPLIT TABLE d.t BY (10)');
   await eventually('PD knows the sizes', async () => {
     const regions = await query('SHOW TABLE d.t REGIONS');
@@ -74,7 +74,7 @@ test("the region tables have PD's sizes", async () => {
   await query('SELECT * FROM information_schema.TIDB_HOT_REGIONS');
 });
 
-test("a new connection waits for the election after the accounts' leader was killed", async () => {
+test('a new connection waits for the election after the leader of the region with the accounts was killed', async () => {
   // Accounts are stored under keys that begin with `m`, which is 6D.
   const [leader] = await query(`SELECT DISTINCT ADDRESS FROM information_schema.TIKV_REGION_STATUS
     JOIN information_schema.TIKV_REGION_PEERS USING (REGION_ID) JOIN information_schema.TIKV_STORE_STATUS USING (STORE_ID)
@@ -102,7 +102,7 @@ test('writes and the binlog continue after the PD leader was killed', async () =
   });
 });
 
-test('no process outlives a killed playground, and the next one has the data', async () => {
+test('killing the playground ends all its processes, and a restarted playground keeps the data', async () => {
   await playground.end('SIGKILL');
   await eventually('all processes have exited', async () => !playground.parts.some(({ pid }) => isAlive(pid)));
   playground = await start();

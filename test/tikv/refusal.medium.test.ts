@@ -66,7 +66,7 @@ test('an empty cluster is accepted only with API V1', async () => {
   await assert.rejects(detectWithApi(kvrpcpb.APIVersion.V1TTL), /uses API V1TTL.*enable-ttl = false/);
 });
 
-test("every role refuses a cluster with TiDB's data, and writes nothing", async () => {
+test('SQL, binlog and columnar servers refuse a cluster that holds TiDB data, and write nothing', async () => {
   await put(BOOTSTRAP_KEY);
   for (const role of ['sql', 'binlog', 'columnar']) {
     const [port] = await freePorts(1);

@@ -68,7 +68,7 @@ test('PD activates a version only when every store supports it, and then refuses
   await world.settle(driver.close());
 });
 
-test('a PD group waits for its oldest member, and every member records the version', async () => {
+test('a feature version is activated only when all PD members support it, and each member records it', async () => {
   const world = new SimulatedWorld(1);
   const members = [1, 2, 3].map((memberId) => ({ memberId, name: `pd${memberId}`, address: `pd${memberId}:2379` }));
   const machines = members.map(({ name }) => world.machine(name));
@@ -99,7 +99,7 @@ test('a PD group waits for its oldest member, and every member records the versi
   }
 });
 
-test('a single server holds or finishes the upgrade of a directory of 0.8.0, and refuses a newer one', async (t) => {
+test('a single server upgrades a 0.8.0 data directory unless told to wait, and rejects a too new one', async (t) => {
   const directory = await unpackDirectory(join(import.meta.dirname, '..', '..', '..', 'test', 'upgrade', '60241362'));
   t.after(() => rm(directory, { recursive: true }));
   const identityPath = join(directory, 'STORE');

@@ -59,7 +59,7 @@ const FORMATS = {
 
 const root = join(import.meta.dirname, '..', '..', '..');
 
-test('the last column of the format table is this version, with the formats that it writes', () => {
+test('the documented table of storage formats ends with the current release and the formats that it writes', () => {
   const page = readFileSync(join(root, 'docs', 'upgrade.md'), 'utf8');
   const section = page.split(/^## /m).find((text) => text.startsWith('Format versions')) ?? '';
   const lastColumn = [...section.matchAll(/^\| (.+?) \|.* (\S+) \|$/gm)].map(([, name, value]) => [name, value]);
@@ -70,7 +70,7 @@ test('the last column of the format table is this version, with the formats that
   );
 });
 
-test('the lock file has the version of the package', () => {
+test('the npm lock file has the same version as package.json', () => {
   const lock = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8')) as { readonly version: string };
   assert.equal(lock.version, version);
 });

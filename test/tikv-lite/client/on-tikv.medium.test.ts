@@ -40,7 +40,7 @@ async function open() {
   return { stores, storage, wire, settle, region, prewrite, commit, locks };
 }
 
-test('a read resolves the locks of a committed transaction that precede those of an older one', async () => {
+test('a read resolves the locks of a committed transaction even if an older one has locked later keys', async () => {
   const { stores, storage, prewrite, commit, locks } = await open();
   await prewrite(keysOf('b', 20));
   const keys = keysOf('a', 20);
@@ -119,7 +119,7 @@ test('locking with onlyIfExists skips a key deleted after for_update_ts, without
   assert.deepEqual((await settle(locking.lockKeys([keyOf('a')], options))).locked, []);
 });
 
-test('rows that fill a page are requested one at a time', async () => {
+test('concurrent scans of 1 MB rows send only one request to TiKV at a time', async () => {
   const { stores, storage, wire, settle } = await open();
   const key = keyOf('rows of one table');
   await stores.write(storage, { [key]: 'x'.repeat(1 << 20) });

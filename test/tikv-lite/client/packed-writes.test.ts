@@ -103,7 +103,7 @@ function* toIterable<T>(iterator: Iterator<T>): Generator<T> {
   for (let next = iterator.next(); next.done !== true; next = iterator.next()) yield next.value;
 }
 
-test('a long value is not copied, counts towards the memory, and spills like the others', async () => {
+test('the write buffer keeps a long value without copying it, counts its memory, and can spill it to disk', async () => {
   const { world, files } = await openFiles();
   const writes = new PackedWrites(files, 3 << 20);
   const values = [bytesOf(0), Buffer.alloc(2 << 20, 1), bytesOf(2), Buffer.alloc(2 << 20, 3), bytesOf(4)];

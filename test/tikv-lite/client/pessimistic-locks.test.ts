@@ -44,7 +44,7 @@ test('a waiter gets the lock when the holder commits, and sees the committed val
   assert.deepEqual([cluster.storage.state.locks, cluster.storage.state.waiting], [0, 0]);
 });
 
-test('without returnValues a change since forUpdateTs is a write conflict; a fresh one gets the lock', async () => {
+test('without returnValues, locking a key changed after forUpdateTs fails, and a newer forUpdateTs succeeds', async () => {
   const cluster = await openCluster();
   await write(cluster, { a: '1' });
   const txn = await cluster.begin();
@@ -156,7 +156,7 @@ test('returnValues includes the writes of the transaction itself and omits missi
   );
 });
 
-test('shouldNotExist fails on committed and own data, not on what the transaction deleted', async () => {
+test('locking with shouldNotExist fails for a committed or buffered key, unless the transaction deleted it', async () => {
   const cluster = await openCluster();
   await write(cluster, { a: '1', b: '1' });
   const txn = await cluster.begin();
@@ -182,7 +182,7 @@ test('an insert of an existing key fails at commit when it was not locked', asyn
   assert.equal(cluster.storage.state.locks, 0);
 });
 
-test('a lock-only transaction commits without a proposal; the locked keys of a writer cause write conflicts', async () => {
+test('a lock-only transaction commits without a Raft write; keys that a writer only locked cause conflicts', async () => {
   const cluster = await openCluster();
   const before = cluster.regions[0]!.proposals;
   const reader = await cluster.begin();

@@ -92,7 +92,7 @@ test('a rollback removes all locks of a large transaction, and rules out a commi
   assert.equal(await read(cluster, 'k4999'), undefined);
 });
 
-test('a scan reads past many prepared transactions, and pushes their min_commit_ts concurrently if known', async () => {
+test('many prepared transactions do not block a scan, and cached ones get min_commit_ts pushed in parallel', async () => {
   const count = 1100;
   const cluster = await openCluster();
   const { world, storage } = cluster;
@@ -133,7 +133,7 @@ test('a change feed blocked by one prepared transaction also pushes the min_comm
   assert.deepEqual([...new Set(pushed.map(({ startTs }) => startTs))], started);
 });
 
-test('a feature is on once every store that is not removed announces it', async () => {
+test('a cluster feature is enabled once all stores, except removed ones, report support for it', async () => {
   const current = { ...aStore(1 as StoreId), version: '8.5.0+shoal.1' };
   let earlier = aStore(2 as StoreId);
   const features = new ClusterFeatures({

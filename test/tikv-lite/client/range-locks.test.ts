@@ -38,7 +38,7 @@ async function insert(transaction: Transaction, name: string, waitTimeoutMs = 0)
 
 const BUSY = { kind: 'lock-not-available' };
 
-test('range locks conflict by mode, and all of them keep writers out', async () => {
+test('range locks block each other only if their modes conflict, and every mode blocks writers', async () => {
   const { settle, begin } = await open();
   for (const held of RANGE_LOCK_MODES) {
     const holder = await begin();
@@ -61,7 +61,7 @@ test('range locks conflict by mode, and all of them keep writers out', async () 
   }
 });
 
-test('a lock reports that its range has changed since it was read', async () => {
+test('locking a range that has changed since it was read returns a newer timestamp', async () => {
   const { stores, first, holder, settle } = await open();
   await stores.write(first.storage, { d: 'new' });
   assert.ok(((await settle(() => lock(holder, 'c', 'e', 'shared'))) ?? 0n) > holder.startTs);
@@ -173,7 +173,7 @@ test('a deadlock between lock upgrades on two stores is detected', async () => {
   await settle(() => Promise.all([waiting, other.rollback()]));
 });
 
-test('over TiKV no writer waits, and a changed range fails the commit', async () => {
+test('on TiKV, a range lock does not block an insert, and the lock holder then fails to commit', async () => {
   const { first, holder, settle, begin } = await open({ isTikv: true });
   await settle(() => lock(holder, 'c', 'p', 'shared').then(() => insert(holder, 'x')));
   const writer = await begin();
@@ -201,7 +201,7 @@ test('over TiKV, the commit fails if the last row of a range was deleted', async
   );
 });
 
-test('many locks are escalated to one on the whole table', async () => {
+test('too many range locks are escalated to one lock on the whole table', async () => {
   const { holder, settle, begin } = await open();
   const ranges = defined(holder.ranges, 'ranges');
   for (let batch = 0; batch < 100; batch++) {

@@ -113,7 +113,7 @@ test('locking a parent row after its deletion does not bypass the foreign key ch
   );
 });
 
-test('parents must be locked while a gateway of 0.9.0 may delete them, and when there are too many', async () => {
+test('foreign key checks lock parent rows if version 0.9.0 may be running, or after 4,096 parents', async () => {
   const { settle, begin } = await open();
   assert.equal((await settle(() => begin(20))).references?.acceptsParents, false);
   const { references, startTs } = await settle(begin);

@@ -14,7 +14,7 @@ const order = MAX_STATEMENT_ORDER;
 const startTs = 7n as Ts;
 const value = bytes('x');
 
-test('a 48-bit statement order round-trips through the write buffer, the wire, locks and versions', async () => {
+test('the 48-bit sequence number of a write is preserved in the write buffer, RPCs, locks and MVCC versions', async () => {
   const packed = new PackedWrites(undefined, 1024);
   packed.write(key('a'), value, order, false);
   assert.equal(packed.get(key('a'))?.order, order);

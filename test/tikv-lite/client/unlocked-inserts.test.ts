@@ -9,7 +9,7 @@ import { Stores } from './stores.ts';
 
 const CONFLICT = { kind: 'write-conflict' };
 
-test('an unlocked insert commits only if its key is free', async () => {
+test('an insert that takes no pessimistic lock commits only if its key is not in use', async () => {
   const stores = await Stores.open({ seed: 52, stores: 3 });
   const { storage } = stores.client(stores.pd);
   const begin = async (): Promise<Transaction> =>
@@ -37,7 +37,7 @@ test('an unlocked insert commits only if its key is free', async () => {
   await stores.world.settle(scenario());
 });
 
-test('a transaction on TiKV offers no unlocked inserts', async () => {
+test('inserting without a pessimistic lock is not available on TiKV', async () => {
   const stores = await Stores.open({ seed: 52, stores: 3 });
   const { storage } = stores.client(stores.pd, { isTikv: true });
   const startTs = await stores.world.settle(Promise.resolve(storage.currentTs()));

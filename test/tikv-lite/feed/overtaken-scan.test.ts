@@ -4,7 +4,7 @@ import { MIN_KEY, NO_TS } from '../../../base/index.ts';
 import { ChangesGone } from '../../../tikv-lite/index.ts';
 import { openMemoryStore } from '../../sql/support/memory-store.ts';
 
-test('a subscription fails, and resolves nothing, when the safe point passes it during its initial scan', async (t) => {
+test('a subscription fails without a resolved ts if the GC safe point passes it during its initial scan', async (t) => {
   const { storage, feed, pd, close } = await openMemoryStore();
   t.after(close);
   const after = await storage.currentTs();

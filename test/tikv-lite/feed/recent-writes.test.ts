@@ -7,7 +7,7 @@ import { firstRegionAlone } from '../../../tikv-lite/raftstore/open-store.ts';
 
 const REGION = 2 as RegionId;
 
-test('after a Raft snapshot, recent writes count as complete only from a timestamp requested after it', () => {
+test('after a Raft snapshot, the buffer of recent writes is trusted only from a newly fetched timestamp', () => {
   const recent = new RecentWrites();
   recent.restore({ wholeAbove: NO_TS, entries: [] });
   recent.asking();

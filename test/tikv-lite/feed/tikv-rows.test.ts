@@ -138,7 +138,7 @@ test('a prewrite is delivered with its commit, and dropped with its rollback', a
   assert.deepEqual(tikv.folding.told[0]?.oldValue, oldValue);
 });
 
-test('commits, rollbacks and heartbeats may overtake the prewrites of the incremental scan', async () => {
+test('commit, rollback and heartbeat events are handled if they arrive before the scanned prewrite', async () => {
   const tikv = new ScriptedTikv();
   await tikv.send(prewrite('row1', 10, ''), commit('row1', 10), row('rollback', 'row2', 12), commit('row3', 14));
   await tikv.send(prewrite('row1', 10, 'a'), prewrite('row2', 12, 'b'), committed('row3', 14, 'c'), 'initialized', 20);
@@ -154,7 +154,7 @@ test('a heartbeat or an earlier flush does not replace the value of a prewrite',
   assert.deepEqual(tikv.contents(), { row1: 'long', row2: 'second' });
 });
 
-test('a version is delivered once, although scans and new registrations repeat it', async () => {
+test('a change is delivered once, even if TiKV resends it in a scan or after resubscribing', async () => {
   const tikv = new ScriptedTikv();
   await tikv.send(committed('row1', 10, 'a'), committed('row1', 10, 'a'), 'initialized', prewrite('row2', 10, 'b'), 5);
   await tikv.send('split', commit('row2', 10), committed('row1', 10, 'a'), prewrite('row1', 10, 'a'));
@@ -186,7 +186,7 @@ test('a commit without a prewrite fails the subscription', async () => {
   }
 });
 
-test('locks are resolved only while the resolved ts stands still, and the store is never notified', async () => {
+test('a subscriber resolves locks only while the resolved ts is stuck, and never sends NotifyTxnStatus', async () => {
   const tikv = new ScriptedTikv();
   await tikv.send('initialized');
   const reached = tikv.folding.subscription.reach(30n as Ts);
@@ -201,7 +201,7 @@ test('locks are resolved only while the resolved ts stands still, and the store 
   await reached;
 });
 
-test('a registration that keeps failing is logged once a minute, and named as the cause of the delay', async () => {
+test('a region subscription that keeps failing is logged once a minute and reported as the cause of lag', async () => {
   const tikv = new ScriptedTikv();
   await tikv.wait(1);
   assert.equal(tikv.folding.subscription.holdUp?.cause, 'the incremental scan of region 1');

@@ -82,7 +82,7 @@ test('after a Raft snapshot, an older subscriber rescans the whole region, also 
   }
 });
 
-test('a record without a summary of written ranges forces a full scan, and is a prefix of the newer format', () => {
+test('old-format feed state without written ranges forces a full scan, and the new format only appends to it', () => {
   const without = Buffer.from('0101016308000000000000003200', 'hex');
   const all = decodePersistedWrites(without);
   assert.deepEqual(scanned(restored(all[0]), 49), [EVERYTHING]);

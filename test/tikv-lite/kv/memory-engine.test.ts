@@ -36,7 +36,7 @@ test('a crash keeps synced batches and loses only a suffix of the others', async
   assert.ok(lengths.size > 3, 'crashes cut at different places');
 });
 
-test('a crashed engine changes nothing until it is opened', async () => {
+test('a crashed in-memory engine applies no writes until it is reopened', async () => {
   const engine = new CrashableEngine();
   const all = { start: keyOf(''), end: keyOf('z') };
   await engine.write([put(keyOf('a'), '1')], { sync: true });

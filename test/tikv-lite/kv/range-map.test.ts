@@ -6,7 +6,7 @@ import { RangeMap } from '../../../tikv-lite/kv/range-map.ts';
 const KEYS = 24;
 const keyAt = (i: number): Key => String.fromCharCode(65 + i) as Key;
 
-test('a range map agrees with an array, and merges equal neighbors', () => {
+test('a range map matches an array model, and merges adjacent ranges with equal values', () => {
   const random = new SeededRandom(1);
   const map = new RangeMap<number>((a, b) => a === b);
   const model = Array<number | undefined>(KEYS).fill(undefined);

@@ -105,7 +105,7 @@ for (const blockCacheBytes of [0, 16 << 20])
     assert.deepEqual(readable(await engine.scan({ start: keyOf('d2\0') }, 10, false)), ['d3=d3']);
   });
 
-test('a page stays valid while later reads evict its blocks', async (t) => {
+test('a page of scan results stays valid when later reads evict its blocks from the cache', async (t) => {
   const { engine } = await engineWithRows(t, 20_000, { blockCacheBytes: 0 });
   await engine.flush();
   const { pairs } = await engine.scanPacked(ALL_ROWS, 10);
@@ -114,7 +114,7 @@ test('a page stays valid while later reads evict its blocks', async (t) => {
   assert.deepEqual([String(pairs.value(9)), String(value)], [rowValue(9), rowValue(11)]);
 });
 
-test('a scan over many deletions yields to other sessions, and a page ends among them', async (t) => {
+test('a scan over many tombstones yields the event loop, and may return an empty page with a resume key', async (t) => {
   const { engine } = await engineWithRows(t, 1);
   const deleted = Array.from({ length: 3000 }, (_, i) => remove(keyOf(`d${String(i).padStart(1000, '0')}`)));
   await engine.write(deleted, UNSYNCED);
@@ -125,7 +125,7 @@ test('a scan over many deletions yields to other sessions, and a page ends among
   assert.deepEqual([pairs.count, next?.[0]], [0, 'd']);
 });
 
-test('a large value after the range does not keep a page from advancing', async (t) => {
+test('a paged scan returns all rows when a 3 MB value follows the scanned range', async (t) => {
   const { engine } = await engineWithRows(t, 500, { blockCacheBytes: 0 });
   await engine.write([{ kind: 'put', key: keyOf('s'), value: Buffer.alloc(3 << 20, 1) }], UNSYNCED);
   await engine.flush();

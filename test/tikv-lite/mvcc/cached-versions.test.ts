@@ -33,7 +33,7 @@ class Reads {
   }
 }
 
-test('a read below recent writes gets the old versions from the version cache, not from the engine', () => {
+test('a snapshot read older than recent writes is served from the version cache, not from the engine', () => {
   const reads = new Reads();
   const { space } = reads;
   space.put('a', 10, 11);
@@ -53,7 +53,7 @@ test('a read below recent writes gets the old versions from the version cache, n
   assert.equal(reads.older, 0);
 });
 
-test('a read below thousands of newer writes gets the old version from the engine', () => {
+test('a snapshot read older than thousands of writes gets the old version from the engine', () => {
   const reads = new Reads();
   const { space } = reads;
   space.put('a', 10, 11);
@@ -64,7 +64,7 @@ test('a read below thousands of newer writes gets the old version from the engin
   assert.ok(reads.older > 0);
 });
 
-test('a version committed below the newest one is visible to reads between the two timestamps', () => {
+test('a version committed late with an older commit_ts is visible to reads before the newest version', () => {
   const reads = new Reads();
   const { space } = reads;
   space.put('a', 10, 11);

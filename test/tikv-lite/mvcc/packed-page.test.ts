@@ -44,7 +44,7 @@ function readable(pairs: readonly KvPair[]): string[] {
   return pairs.map(({ key, value }) => `${key}=${Buffer.from(value).toString()}`);
 }
 
-test('a packed scan returns the same rows as an ordinary scan at any timestamp', async () => {
+test('a scan into a single packed buffer returns the same rows as an ordinary scan at any timestamp', async () => {
   const directory = await temporaryDirectory();
   const engine = await openLevelEngine({
     directory: join(directory.path, 'db'),

@@ -478,7 +478,7 @@ for (const row of rows) {
   });
 }
 
-test('prewrite collects the locks of all keys and writes nothing', () => {
+test('a prewrite that meets locks on several keys reports all of them and writes nothing', () => {
   const space = new KeySpace();
   space.prewrite('b', 5);
   space.prewrite('c', 6);
@@ -495,7 +495,7 @@ test('prewrite lists the secondaries in the primary’s lock only', () => {
   assert.deepEqual(space.locks.get(keyOf('b'))?.secondaries, []);
 });
 
-test('one-phase commit uses one commit_ts for all keys, the greatest', () => {
+test('a one-phase commit gives all keys the greatest commit_ts that any of them requires', () => {
   const space = new KeySpace();
   space.lock('b', 10, 30);
   const mutations = [
@@ -507,7 +507,7 @@ test('one-phase commit uses one commit_ts for all keys, the greatest', () => {
   assert.equal(space.checkTxnStatus('b', 10, 40), 'committed 30+1');
 });
 
-test('the statement order goes from the mutation through the lock into the version', () => {
+test('the binlog sequence number of a mutation is stored in its lock and then in the committed version', () => {
   const space = new KeySpace();
   const order = 2 ** 40 + 12345;
   space.prewrite('k', 10, { order });

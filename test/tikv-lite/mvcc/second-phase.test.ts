@@ -450,7 +450,7 @@ for (const row of rows) {
   });
 }
 
-test('a late commit below a newer version is read in commit_ts order', () => {
+test('a commit that arrives after one with a higher commit_ts is still read in commit_ts order', () => {
   const space = new KeySpace();
   space.put('k', 5, 6);
   space.put('k', 20, 21, { skipConstraintCheck: true });

@@ -163,7 +163,7 @@ test('fully truncated segments are recycled, and their hard states are preserved
   await directory.remove();
 });
 
-test('the log reopens if a rewritten truncation point precedes entries whose predecessors were dropped', async () => {
+test('the Raft log reopens if a dropped segment leaves a gap that only a later truncation point explains', async () => {
   const directory = await temporaryDirectory();
   const log = await open(directory.path);
   await log.write([

@@ -44,7 +44,7 @@ test('a write is visible in its apply callback and when its proposal resolves', 
   await directory.remove();
 });
 
-test('observers see leadership before reads succeed, and every write', async () => {
+test('region observers are notified of leadership before reads succeed, and of every write', async () => {
   const directory = await temporaryDirectory();
   const seen: (string | readonly WriteOperation[])[] = [];
   const observer: RegionObserver = {
@@ -89,7 +89,7 @@ test('opening a store that is in use fails with an error that names the director
   await directory.remove();
 });
 
-test('a directory of a newer format is refused untouched', async () => {
+test('a data directory with a newer format version is rejected and left unchanged', async () => {
   const directory = await temporaryDirectory();
   const store = await openStore(realEnv, { directory: directory.path });
   await store.close();

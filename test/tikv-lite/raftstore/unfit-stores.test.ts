@@ -39,7 +39,7 @@ test('a follower with a full disk falls behind instead of failing, and catches u
   await cluster.untilAgreed(FIRST_REGION);
 });
 
-test('a region without a majority that has space refuses writes, and keeps its leader', async () => {
+test('a region rejects writes but keeps its leader when most of its replicas have full disks', async () => {
   for (const fullFrom of [0, 1]) {
     const { cluster, leader, nodes } = await start();
     const { term } = leader;
@@ -51,7 +51,7 @@ test('a region without a majority that has space refuses writes, and keeps its l
   }
 });
 
-test('a store that has lost acknowledged entries fails with the remedy, and names no leader', async () => {
+test('a store that lost acknowledged Raft entries stops with recovery instructions and reports no leader', async () => {
   const { cluster, leader, nodes } = await start();
   const { store } = nodes[1] ?? assert.fail();
   cluster.onSend = (sent) => {
@@ -80,7 +80,7 @@ test('a busy event loop is not reported as a slow disk', () => {
   assert.equal(latency.isSlow([2, 300]), false, 'it is not slower than most');
 });
 
-test('a recurring store fault stays reported twice as long each time, until a quiet minute resets that', () => {
+test('a recurring store fault stays reported twice as long each time, until a minute passes without it', () => {
   const trouble = new Hysteresis(0);
   let nowMs = 0;
   const lasts = (): number => {

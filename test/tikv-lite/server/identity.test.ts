@@ -59,7 +59,7 @@ test('a store checks the cluster id and the store id of each kind of call', asyn
   await assert.rejects(outcomeOf(batch), MISMATCH);
 });
 
-test('refusals are logged at a limited rate, and an id can be required of the internal methods', () => {
+test('cluster id mismatches are logged at a limited rate, and internal RPCs can require the id', () => {
   const logged: unknown[] = [];
   const logger = { warn: (details: unknown) => logged.push(details) } as unknown as Logger;
   const isRequired = (path: string): boolean => INTERNAL_METHODS.has(path);

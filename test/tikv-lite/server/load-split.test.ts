@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { keyOf, MIN_KEY, SeededRandom } from '../../../base/index.ts';
 import { Stores } from '../client/stores.ts';
 
-test('a region under a load of locks is split, and each store leads a part', async () => {
+test('a region with many lock requests is split by load, and each store leads one of the parts', async () => {
   const stores = await Stores.open({ seed: 1, stores: 3 });
   const { world, pd } = stores;
   await world.settle(pd.ask({ kind: 'set', name: 'hot-region-split-load', value: '100' }));

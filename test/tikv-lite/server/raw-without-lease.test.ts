@@ -5,7 +5,7 @@ import { epochToProto, peerToProto } from '../../../pd/rpc/index.ts';
 import { rawCommands } from '../../../tikv-lite/server/raw-commands.ts';
 import { Stores } from '../client/stores.ts';
 
-test('a raw command to a leader whose lease ran out waits until it is confirmed', async () => {
+test('a raw KV command to a leader with an expired lease waits until the leadership is confirmed', async () => {
   const stores = await Stores.open({ seed: 5, stores: 3 });
   const leader = await stores.leaderAt('a');
   const { storeId } = leader.peer;

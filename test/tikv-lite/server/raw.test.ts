@@ -168,7 +168,7 @@ test('a raw value expires in the second in which its TTL ends', () => {
   assert.equal(decodeRawValue('v1ttl', encodeRawValue('v1ttl', bytes('v'), 0), 1e9)?.expiresAtS, 0);
 });
 
-test('the checksum is that of CRC-64/XZ', () => {
+test('the raw KV checksum matches CRC-64/XZ', () => {
   assert.equal(crc64(bytes('123456789')), 0x995dc9bbdf1939fan);
   assert.equal(crc64(bytes('1234'), bytes('56789')), 0x995dc9bbdf1939fan);
 });

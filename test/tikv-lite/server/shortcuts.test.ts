@@ -83,7 +83,7 @@ async function usedShortcuts(t: TestContext, shortcuts: boolean): Promise<Record
 }
 
 for (const shortcuts of [true, false]) {
-  test(`with shortcuts ${shortcuts ? 'on, a store uses each of them' : 'off, a store uses none of them'}`, async (t) => {
+  test(`with optional optimizations ${shortcuts ? 'on, a store uses each of them' : 'off, a store uses none'}`, async (t) => {
     const used = await usedShortcuts(t, shortcuts);
     assert.deepEqual(
       Object.keys(used).filter((name) => used[name] !== shortcuts),
@@ -91,7 +91,7 @@ for (const shortcuts of [true, false]) {
     );
   });
 
-  test(`an in-memory store honors the setting shortcuts = ${shortcuts}`, () => {
+  test(`an in-memory store honors the switch for optional optimizations (shortcuts = ${shortcuts})`, () => {
     const engine = new MemoryEngine();
     const { host } = new MemoryStore({ engine, clock, timers, shortcuts });
     assert.deepEqual([engine.tombstones !== undefined, host.hasShortcuts], [shortcuts, shortcuts]);

@@ -15,7 +15,7 @@ const KEY = keyOf('ab');
 const mvcc = (error: string): string => `Error(Txn(Error(Mvcc(Error(${error})))))`;
 const aborted = (abort: string): kvrpcpb.KeyError => kvrpcpb.KeyError.create({ abort });
 
-test('the known abort texts are recognized, also as the TiKV-only mode writes them', () => {
+test('known TiKV abort messages are recognized, including those from a store that emulates TiKV', () => {
   const cases = [
     ['Error(KeyTooLarge { size: 11439, limit: 8192 })', { kind: 'key-too-large', sizeBytes: 11439, maxBytes: 8192 }],
     [
@@ -38,7 +38,7 @@ test('the known abort texts are recognized, also as the TiKV-only mode writes th
   }
 });
 
-test('a read that TiKV aborts fails with the text, and is not retried', () => {
+test('a read that TiKV aborts fails with the abort message and is not retried', () => {
   const error = aborted(mvcc(`DefaultNotFound { key: [${Array(5000).fill(97).join(', ')}] }`));
   const failure = { name: 'TransactionError', kind: 'rejected', message: /^.{0,60}DefaultNotFound.{0,400}$/ };
   const at = readTsOf(5n as Ts);
@@ -50,7 +50,7 @@ test('a read that TiKV aborts fails with the text, and is not retried', () => {
   assert.throws(() => replyOf('scanLocks', locks, [{ start: MIN_KEY }, 1, at.ts], REGION), failure);
 });
 
-test('a busy store differs from an unknown error, and its reason is kept', () => {
+test('a ServerIsBusy error is decoded with its reason and a backoff time, which an unknown error lacks', () => {
   const busy = regionErrorFromProto(errorpb.Error.create({ serverIsBusy: { reason: 'scheduler is busy' } }), REGION);
   assert.deepEqual([busy.message, busy.details.backOffMs], ['scheduler is busy', 0]);
   const closing = regionErrorFromProto(errorpb.Error.create({ message: 'TiKV is Closing' }), REGION);

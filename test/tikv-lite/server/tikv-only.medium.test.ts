@@ -38,7 +38,7 @@ function watched({ driver, stores }: NetworkedCluster, onReply: (method: string,
   return openClusterStorage({ pd: new LocalPdClient(driver), stores: client, clock, timers, random, isTikv: true });
 }
 
-test('no page exceeds 4 MiB, even if the rows suddenly get wider', async (context) => {
+test('no scan response exceeds 4 MiB, even if the rows suddenly get wider', async (context) => {
   const cluster = await openNetworkedCluster(context, 1, { isTikvOnly: true });
   const keys = Array.from({ length: 140 }, (_, i) => keyAt(i));
   await write(cluster.storage, keys.slice(0, 100), Buffer.from('narrow'));
@@ -89,7 +89,7 @@ test('a batch get that fails as a whole on an in-memory lock reads the other key
   );
 });
 
-test('a commit with an undetermined result is recognized by the text of the failed rollback', async (context) => {
+test('a commit with an unknown outcome is found to have succeeded from the error message of its rollback', async (context) => {
   const cluster = await openNetworkedCluster(context, 1, { isTikvOnly: true });
   const storage = watched(cluster, (method) => {
     if (method === 'prewrite') throw new RegionError('store-failed', 1 as RegionId, 'the result is undetermined');
@@ -99,7 +99,7 @@ test('a commit with an undetermined result is recognized by the text of the fail
   assert.equal((await cluster.storage.getLatest(keyAt(0)))?.length, 1);
 });
 
-test('a key above the limit of TiKV fails with the limit', async (context) => {
+test('a key longer than TiKV allows fails with an error that states the limit', async (context) => {
   const { storage } = await openNetworkedCluster(context, 1, { isTikvOnly: true });
   await write(storage, [keyOf('k'.repeat(7279))], Buffer.from('v'));
   await assert.rejects(write(storage, [keyOf('k'.repeat(7280))], Buffer.from('v')), {

@@ -107,7 +107,7 @@ test('getLockWaitInfo reports the waiter, the holder, the key and the wait time'
   await waiter.rollback();
 });
 
-test('the prewrites for three regions of one store leave in one message, and so do the commits', async (context) => {
+test('the prewrites for three regions of one store are sent in one message, and so are the commits', async (context) => {
   const encode = context.mock.method(tikvpb.BatchCommandsRequest, 'encode');
   const cluster = await openNetworkedCluster(context, 1);
   await put(cluster, ['a', '0']);

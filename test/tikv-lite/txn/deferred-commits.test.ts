@@ -72,7 +72,7 @@ test('commit records share the log sync of the next write to any region of the s
   assert.deepEqual(spent(), { entries: 1, syncs: 1 });
 });
 
-test('a read of a key with a deferred commit record ends the deferral', async () => {
+test('reading a key whose commit record is waiting to be batched writes that record immediately', async () => {
   const { world, region, spent } = await withDeferredCommits(3);
   const read = Promise.resolve(region.getLatest(keyOf('b')));
   await world.run(3);

@@ -39,7 +39,7 @@ async function open() {
   return { world, begin };
 }
 
-test('the transaction that closes a cycle is the victim', async () => {
+test('the transaction whose lock request closes a wait-for cycle is the deadlock victim', async () => {
   const { world, begin } = await open();
   for (const delayMs of AROUND_FIRST_SLICE_MS) {
     const [first, second] = [await begin(), await begin()];
@@ -53,7 +53,7 @@ test('the transaction that closes a cycle is the victim', async () => {
   }
 });
 
-test('a younger waiter does not overtake an older one', async () => {
+test('a younger transaction does not get a lock before an older one that is waiting for it', async () => {
   const { world, begin } = await open();
   for (const delayMs of AROUND_FIRST_SLICE_MS) {
     const [holder, older, younger] = [await begin(), await begin(), await begin()];
@@ -70,7 +70,7 @@ test('a younger waiter does not overtake an older one', async () => {
   }
 });
 
-test('a reader does not overtake a waiting writer', async () => {
+test('a shared lock request does not overtake a waiting writer', async () => {
   const { world, begin } = await open();
   const [holder, writer, reader] = [await begin(), await begin(), await begin()];
   await world.settle(holder.lockRange('a', 'shared'));
@@ -84,7 +84,7 @@ test('a reader does not overtake a waiting writer', async () => {
   assert.equal(await world.settle(read), 'reader');
 });
 
-test('KILL and a timeout end a wait promptly, and leave no edge that causes a false deadlock', async () => {
+test('KILL and a timeout end a lock wait promptly, and leave no wait-for edge that causes a false deadlock', async () => {
   const { world, begin } = await open();
   for (const isKilled of [true, false]) {
     const [first, second] = [await begin(), await begin()];

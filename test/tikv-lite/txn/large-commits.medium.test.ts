@@ -149,7 +149,7 @@ for (const [rows, bytes] of [
   });
 }
 
-test('a key that the transaction holds is not locked or read again', async (t) => {
+test('a key that the transaction has already locked is not locked or read again', async (t) => {
   const host = new Host(1);
   await host.open();
   await host.write({ [FIRST]: OLD });
@@ -182,7 +182,7 @@ test('a key that the transaction holds is not locked or read again', async (t) =
   assert.equal(requests.callCount(), before, 'a value that was read before the lock is known too');
 });
 
-test('every kind of record gets the commit_ts that is chosen after the reads during the encoding', async () => {
+test('all records of a large commit get a commit_ts above the reads made while it was being encoded', async () => {
   const host = await Host.withRows();
   const txn = await host.begin();
   const [deleted, onlyLocked] = [KEYS[1]!, KEYS[2]!];
@@ -209,7 +209,7 @@ test('every kind of record gets the commit_ts that is chosen after the reads dur
   assert.deepEqual(await contentsAt(host, (commitTs - 1n) as Ts), allRows(OLD));
 });
 
-test('while the commit is partly applied, no read sees a part of it', async () => {
+test('no read sees a partial result while a large commit is being applied', async () => {
   const host = await Host.withRows();
   const { storage } = host;
   const txn = await host.begin();
@@ -258,7 +258,7 @@ for (const stage of STAGES) {
     assert.deepEqual(folding.contents(), isCommitted ? allRows(NEW) : {});
   });
 
-  test(`subscribers get each version once, with its old value, before it is resolved: ${stage}`, async () => {
+  test(`CDC subscribers get each change once, with its old value, before the resolved ts passes it: ${stage}`, async () => {
     const host = await Host.withRows();
     const early = new Folding(host.lone.feed, NO_TS, 'row', host.temporaryFiles());
     await host.settle(early.subscription.reach(await host.storage.currentTs()));
@@ -274,7 +274,7 @@ for (const stage of STAGES) {
     }
   });
 
-  test(`a split of the region keeps the commit whole: ${stage}`, async () => {
+  test(`a large commit stays atomic when its region splits: ${stage}`, async () => {
     const host = await Host.withRows();
     const { committed } = await host.commitUntil(await host.update(), stage);
     const split = { splitKey: regionKeyOf(KEYS.at(-9)!), newRegionId: 40 as RegionId, newPeerIds: [41 as PeerId] };
@@ -311,7 +311,7 @@ test('a store that is closed during a partly applied commit keeps all of it', as
   assert.deepEqual(await host.contents(), allRows(NEW));
 });
 
-test('a range lock that is taken during the encoding makes the commit wait', async () => {
+test('a large commit waits for a range lock that was taken while its Raft entry was being encoded', async () => {
   const host = await Host.withRows();
   const txn = await host.update({ features: host.store.features });
   txn.put(keyOf('row!'), Buffer.from(NEW));
@@ -327,7 +327,7 @@ test('a range lock that is taken during the encoding makes the commit wait', asy
   assert.deepEqual(await host.contents(), { 'row!': NEW, ...allRows(NEW) });
 });
 
-test('a commit that is interrupted during the encoding changes nothing and releases its locks', async () => {
+test('a large commit interrupted while encoding its Raft entry changes nothing and releases its locks', async () => {
   const host = await Host.withRows();
   const { committed } = await host.commitUntil(await host.update(), 'encoding');
   host.isKilled = true;
@@ -346,7 +346,7 @@ test('a conflict on the last key fails an optimistic commit as a whole', async (
   assert.deepEqual(await host.contents(), { ...allRows(OLD), [LAST]: 'other' });
 });
 
-test('a commit_ts above the bound of the transaction is not used without a schema check', async () => {
+test('a commit_ts beyond the schema lease of the transaction is not used without a schema check', async () => {
   const host = await Host.withRows();
   const commitBound = {
     allowedUntil: ((await host.storage.currentTs()) + (1000n << 18n)) as Ts,

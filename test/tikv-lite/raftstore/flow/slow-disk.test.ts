@@ -43,7 +43,7 @@ class Writer {
   }
 }
 
-test('on a slow disk, a hot region is throttled and a quiet one is not, until the disk recovers', async () => {
+test('on a slow disk, a hot region is throttled until the disk recovers, and a lightly loaded one is not', async () => {
   const cluster = await Cluster.start({ seed: 11, stores: 3, maxProposalBytes: LIMIT });
   const [left] = await cluster.admin(FIRST_REGION, (leader) =>
     leader.admin.split([{ splitKey: 'm' as Key, ...cluster.splitIds(leader.region) }]),

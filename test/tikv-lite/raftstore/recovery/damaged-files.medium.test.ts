@@ -70,7 +70,7 @@ class History {
   }
 }
 
-test('a killed server opens with all acknowledged rows or refuses, whichever file is damaged', async (context) => {
+test('whichever file is damaged after a kill, the server has all acknowledged rows or refuses to start', async (context) => {
   const history = new History(context);
   const lone = await history.run();
   const image = imageOf(history.directory);
@@ -85,7 +85,7 @@ test('a killed server opens with all acknowledged rows or refuses, whichever fil
   assert.deepEqual(harmless, []);
 });
 
-test('a stopped server opens with all rows or refuses, whichever file is damaged', async (context) => {
+test('whichever file is damaged after a clean shutdown, the server has all rows or refuses to start', async (context) => {
   const history = new History(context);
   await (await history.run()).close();
   const image = [...imageOf(history.directory)].filter(([path]) => !/^kv\/(LOG|RESERVE)/.test(path));

@@ -32,7 +32,7 @@ function reportedRegions({ store }: StoreNode): readonly number[] {
   return store.health.troubles.flatMap(({ replicas = [] }) => replicas.map(({ regionId }) => regionId));
 }
 
-test('replicas agree while rows are written and deleted around the check', async () => {
+test('a consistency check finds no difference between replicas during concurrent writes and deletes', async () => {
   const { cluster, leader, follower } = await start(1);
   const region = leader.store.region(FIRST_REGION)!;
   // This follower receives the entries before and after the check together.
@@ -118,7 +118,7 @@ test('no replica is marked as diverged unless a majority agrees on the hash', as
   assert.deepEqual([leader, follower].flatMap(reportedRegions), []);
 });
 
-test('a replica that replays the check after a crash sends no hash, because its engine is ahead', async () => {
+test('a replica that replays a consistency check after a crash sends no hash, because its data is newer', async () => {
   const { cluster, leader, follower } = await start(7);
   cluster.loses = ({ hash, from }) => hash !== undefined && from.storeId === follower.storeId;
   const checked = leader.store.consistency.check(FIRST_REGION);
@@ -131,7 +131,7 @@ test('a replica that replays the check after a crash sends no hash, because its 
   assert.equal((await cluster.world.settle(checked)).result, 'incomplete');
 });
 
-test('the periodic check finds a replica that differs', async () => {
+test('the periodic consistency check detects a replica whose data differs', async () => {
   const { cluster, leader, follower } = await start(8);
   const checks = new PeriodicChecks({ env: leader.machine, store: leader.store, intervalMs: 10_000 });
   await cluster.world.run(25_000);

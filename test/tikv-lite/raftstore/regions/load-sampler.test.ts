@@ -31,7 +31,7 @@ test('the sampled split keys divide the load evenly for any number of requests',
   }
 });
 
-test('raw keys are reported unescaped', () => {
+test('split keys sampled from raw KV reads are reported without key encoding', () => {
   const keys = keysAfter(1000, (sampler, _, any) => sampler.noteRead(rowKey(any), 1, 100, true));
   assert.match(keys[0] ?? '', /^row\d{6}$/);
 });

@@ -150,7 +150,7 @@ test('observers see the new range of the merge target before the source is remov
   assert.deepEqual(seen, [`lost ${left}`, `merged ${left} into ${right} `, `removed ${left}`]);
 });
 
-test('a replayed merge waits for the split that made its source', async () => {
+test('during log replay, a merge waits for the split that created its source region', async () => {
   const { cluster, left, right } = await twoRegions({ seed: 48, stores: 3 });
   const [middle] = await cluster.admin(right, (leader) =>
     leader.admin.split([{ splitKey: regionKeyOf('t' as Key), ...cluster.splitIds(leader.region) }]),

@@ -104,7 +104,7 @@ test('raw data is split like transactional data, and at raw keys', async () => {
   for (const count of counts) assert.ok(count > 170 && count < 230, `${counts}`);
 });
 
-test('one large row is not split', async () => {
+test('a region that holds a single large row is not split', async () => {
   const cluster = await checked(33, {});
   const leader = await cluster.untilLed(FIRST_REGION);
   await cluster.world.settle(leader.propose([{ kind: 'put', key: 'dk' as Key, value: Buffer.alloc(100_000) }]));
@@ -124,7 +124,7 @@ test('a region is measured again after its data was destroyed, so that PD can me
   assert.deepEqual({ approximateBytes, approximateKeys }, { approximateBytes: 1, approximateKeys: 0 });
 });
 
-test('the middle of a region is found on request', async () => {
+test('findMiddle() returns a split key near the median row of a region', async () => {
   const cluster = await Cluster.start({ seed: 36, stores: 1 });
   const { machine, store } = cluster.node(1);
   const checker = new SplitChecker({ timers: machine.timers });
@@ -150,7 +150,7 @@ test('between() returns a key strictly between two keys, unless they are equal o
   );
 });
 
-test('a closed checker is idle only when its running check has stopped reading the engine', async () => {
+test('a closed split checker reports idle only after its running check has stopped reading the engine', async () => {
   const cluster = await Cluster.start({ seed: 40, stores: 1 });
   const { machine, store } = cluster.node(1);
   await writeRows(cluster, 0, 50);
