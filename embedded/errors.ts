@@ -28,9 +28,9 @@ export type SqlErrorFields = Pick<SqlError, 'code' | 'errno' | 'sqlState' | 'lin
 /** Converts an error of the SQL layer, and returns any other error as it is. @internal */
 export async function publicError(error: unknown, line?: number): Promise<unknown> {
   if (!(error instanceof EngineError)) return error;
-  const { errorName } = await import('./error-names.ts');
+  const { ERROR_NAMES } = await import('./generated/error-names.ts');
   const { message, errno, sqlState } = error;
-  const code = errorName(errno) ?? `ER_${errno}`;
+  const code = ERROR_NAMES[errno] ?? `ER_${errno}`;
   return new SqlError(message, { code, errno, sqlState, ...(line !== undefined && { line }) });
 }
 

@@ -1,7 +1,8 @@
-/** `npm run build`: generates the protobuf code, then compiles and bundles the sources if any of them has changed. */
+/** `npm run build`: writes the generated code, then compiles and bundles the sources if any of them has changed. */
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { generateErrorNames } from './error-names.mjs';
 
 const root = join(import.meta.dirname, '..');
 export const compiler = join(root, 'node_modules', 'typescript', 'bin', 'tsc');
@@ -52,6 +53,7 @@ function hasAllOutput(folder) {
 export async function build() {
   const { generateProtobuf } = await import('./protobuf.mjs');
   await generateProtobuf();
+  generateErrorNames();
   const project = join(root, 'tsconfig.json');
   const { include } = JSON.parse(readFileSync(project, 'utf8'));
   const sources = include.map((folder) => join(root, folder)).filter(existsSync);

@@ -3,7 +3,7 @@
 import { deepEqual, equal, match, ok, rejects, throws } from 'node:assert/strict';
 import { createRequire } from 'node:module';
 import { after, test } from 'node:test';
-import { errorName } from '../../embedded/error-names.ts';
+import { ERROR_NAMES } from '../../embedded/generated/error-names.ts';
 import { Shoal, SqlError } from '../../embedded/index.ts';
 
 const db = await Shoal.create();
@@ -28,7 +28,7 @@ test('an error has the code of mysql2 and the stack of its caller', async () => 
 test('every error name is the same as in mysql2', () => {
   const require = createRequire(import.meta.url);
   const names = require(require.resolve('mysql2/package.json').replace('package.json', 'lib/constants/errors.js'));
-  for (let errno = 1000; errno < 10_000; errno++) equal(errorName(errno), names[errno]);
+  for (let errno = 1000; errno < 10_000; errno++) equal(ERROR_NAMES[errno], names[errno]);
 });
 
 test('an error of a script names the line of its statement', async () => {

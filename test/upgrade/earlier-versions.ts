@@ -30,6 +30,8 @@ const root = join(import.meta.dirname, '..', '..', '..');
 /** Bundles the program without checking its types, which would take several times as long. */
 const BUNDLE = `
 await (await import('./scripts/protobuf.mjs')).generateProtobuf();
+if ((await import('node:fs')).existsSync('scripts/error-names.mjs'))
+  (await import('./scripts/error-names.mjs')).generateErrorNames();
 await (await import('./scripts/bundle.mjs')).bundle();
 `;
 
