@@ -2,6 +2,7 @@
 
 import { events } from './analytics/events.ts';
 import { runAnalytics } from './analytics/main.ts';
+import { reports } from './analytics/reports/shop.ts';
 import { tpcds } from './analytics/tpcds.ts';
 import { runApps } from './apps/main.ts';
 import { runBackup } from './backup/main.ts';
@@ -59,6 +60,7 @@ const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<n
   raft: runRaft,
   replica: runReplicaBench,
   replication: runReplication,
+  reports: (argv) => runAnalytics(reports, argv),
   rpc: runRpc,
   'scale-out': runScaleOut,
   statements: runStatements,

@@ -4,6 +4,7 @@
  * that LIMIT keeps the same rows in both systems.
  */
 
+import { RANDOM_MACROS } from './random-macros.ts';
 import type { Query, Workload } from './workload.ts';
 
 const ROWS = 5_000_000;
@@ -18,10 +19,7 @@ const CYRILLIC =
 const listOf = (words: string): string => `[${words.split(' ').map((word) => `'${word}'`)}]`;
 
 const MACROS = [
-  // A non-negative 63-bit hash, a uniform number in [0, 1), and a rank in [0, n) with a power-law distribution.
-  'bits(x, salt) AS (hash(hash(x) || salt) >> 1)::BIGINT',
-  'uniform(x, salt) AS (bits(x, salt) % 1000000007) / 1000000007',
-  'skewed(x, salt, n, power) AS floor(n * pow(uniform(x, salt), power))::BIGINT',
+  ...RANDOM_MACROS,
   `latin(x, salt) AS ${listOf(LATIN)}[1 + bits(x, salt) % 32]`,
   `cyrillic(x, salt) AS ${listOf(CYRILLIC)}[1 + bits(x, salt) % 32]`,
   `address(site, page) AS 'https://' || CASE WHEN site % 3 = 0 THEN 'www.' ELSE '' END || latin(site, 'a') || site

@@ -18,7 +18,7 @@ async function definitionsOf(duckDb: DuckDb, workload: Workload, table: string):
   for (const [name, type] of (await duckDb.query(`DESCRIBE ${table}`)) as [string, string][]) {
     const longest = type === 'VARCHAR' ? await duckDb.query(`SELECT MAX(LENGTH(${name})) FROM ${table}`) : undefined;
     const text = longest && `VARCHAR(${Number(longest[0]![0]) + 4})`;
-    definitions.set(name, `${name} ${text ?? workload.columnType(type) ?? type}`);
+    definitions.set(name, `${name} ${text ?? workload.columnType(type, name) ?? type}`);
   }
   return definitions;
 }
@@ -42,6 +42,8 @@ export async function copyTables(duckDb: DuckDb, workload: Workload, connection:
         sql: `LOAD DATA LOCAL INFILE 'rows' INTO TABLE ${table} CHARACTER SET utf8mb4`,
         infileStreamFactory: () => createReadStream(file),
       });
+      for (const column of workload.indexes?.[table] ?? [])
+        await connection.query(`ALTER TABLE ${table} ADD KEY (${column})`);
       await connection.query(`ANALYZE TABLE ${table}`);
     }
   } finally {

@@ -25,6 +25,8 @@ function withHalvesRoundedUp(sql: string): string {
 
 export const tpcds: Workload = {
   database: 'tpcds',
+  // The queries quote names with double quotes, and concatenate with `||`.
+  sessionSettings: "sql_mode = 'ANSI_QUOTES,PIPES_AS_CONCAT,IGNORE_SPACE,STRICT_TRANS_TABLES'",
 
   async generate(duckDb, scale): Promise<void> {
     await duckDb.loadExtension('tpcds');

@@ -42,7 +42,7 @@ export async function copyAsColumns(
   await readFrom(connection, 'columns');
 }
 
-const ENGINES = { columns: 'tiflash', rows: 'tikv' } as const;
+const ENGINES = { columns: 'tiflash', rows: 'tikv', either: 'tikv,tiflash' } as const;
 
 /** Restricts the session's reads to the given storage engine. */
 export async function readFrom(connection: Connection, copy: keyof typeof ENGINES): Promise<void> {
